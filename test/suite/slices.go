@@ -179,7 +179,7 @@ const (
 	notOnMariaDB  = "^TestSoak|MySQL|NewerReplica|Released|Generated"
 	mainOnMariaDB = "^Test(Slow)?(TakeOver|Faults|Kinds|PointInTime|RestoreThroughSQL|Drovers)$"
 	notOnMySQL    = "^TestSoak|^TestSlowDamagedTables|NewerReplica|Released|Generated"
-	mainOnMySQL   = "MySQL|^Test(Slow)?(TakeOver|PointInTime|RestoreThroughSQL|RestoreByRefill)$"
+	mainOnMySQL   = "MySQL|^Test(Slow)?(TakeOver|PointInTime|RestoreThroughSQL|RestoreByRefill|PartialTransaction)$"
 
 	generated   = "go test -p=1 -run=^TestSlowGenerated(Clones|Restores)$ "
 	allBut      = "go test -p=1 -skip="

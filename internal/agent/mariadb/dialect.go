@@ -45,6 +45,8 @@ type setupDialect interface {
 
 // A replicaDialect has the steps of a change of roles.
 type replicaDialect interface {
+	// dropPartial ends an applier that waits for the rest of a transaction from a source that is gone.
+	dropPartial(ctx context.Context, s *server) error
 	// changeSource makes s, whose replication is stopped, receive from primary.
 	changeSource(ctx context.Context, c *Cluster, s, primary *server) error
 	// startApplier starts the SQL thread of s, unless changeSource has done that.

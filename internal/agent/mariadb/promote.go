@@ -61,7 +61,7 @@ func (c *Cluster) release(ctx context.Context, next *server, followers servers) 
 			return err
 		}
 	}
-	if err := next.control(ctx, "end replication", "STOP SLAVE; RESET SLAVE ALL; SET GLOBAL rpl_semi_sync_master_enabled=0"); err != nil {
+	if err := next.stopReplica(ctx, "end replication", "RESET SLAVE ALL; SET GLOBAL rpl_semi_sync_master_enabled=0"); err != nil {
 		return err
 	}
 	return next.look(ctx)

@@ -221,7 +221,7 @@ func (c *Cluster) follow(ctx context.Context, p *server) error {
 // repoint makes s replicate from p. That discards the relay log, which may hold acknowledged commits. So it turns semi-sync
 // off: s must not count as a semi-sync replica until it has caught up.
 func (c *Cluster) repoint(ctx context.Context, s, p *server) error {
-	if err := s.control(ctx, "stop replication", "STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled=0"); err != nil {
+	if err := s.stopReplica(ctx, "stop replication", "SET GLOBAL rpl_semi_sync_slave_enabled=0"); err != nil {
 		return err
 	}
 	return c.point(ctx, s, p)

@@ -22,7 +22,7 @@ func (c *Cluster) point(ctx context.Context, s, primary *server) error {
 
 // listen is the first half of point: s then receives from primary, but may not apply yet.
 func (c *Cluster) listen(ctx context.Context, s, primary *server) error {
-	if err := s.control(ctx, "stop replication", "STOP SLAVE; SET GLOBAL rpl_semi_sync_master_enabled=0"); err != nil {
+	if err := s.stopReplica(ctx, "stop replication", "SET GLOBAL rpl_semi_sync_master_enabled=0"); err != nil {
 		return err
 	}
 	if err := s.look(ctx); err != nil {
@@ -31,6 +31,17 @@ func (c *Cluster) listen(ctx context.Context, s, primary *server) error {
 	_ = s.parkEvents(ctx) // its agent tries again, and reports it
 	return s.dialect.changeSource(ctx, c, s, primary)
 }
+
+// stopReplica stops both threads of s, and then runs more statements as control does.
+func (s *server) stopReplica(ctx context.Context, step, more string) error {
+	if err := s.dialect.dropPartial(ctx, s); err != nil {
+		return fmt.Errorf("%s: %s: %w", s.Name, step, err)
+	}
+	return s.control(ctx, step, "STOP SLAVE; "+more)
+}
+
+// dropPartial has nothing to do, because STOP SLAVE rolls such a transaction back.
+func (mariaDB) dropPartial(context.Context, *server) error { return nil }
 
 func (mariaDB) changeSource(ctx context.Context, c *Cluster, s, primary *server) error {
 	if s.slavePos.behind(s.applied) > 0 { // it was a primary
@@ -63,7 +74,7 @@ func (mariaDB) witnessStatement(on bool) string {
 
 // detach stops replication on s, turns its semi-sync off and removes its source.
 func (s *server) detach(ctx context.Context) error {
-	return s.control(ctx, "end replication", "STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled=0; RESET SLAVE ALL")
+	return s.stopReplica(ctx, "end replication", "SET GLOBAL rpl_semi_sync_slave_enabled=0; RESET SLAVE ALL")
 }
 
 // receive waits up to limit until s is connected to its source and has received position, applied or not.
