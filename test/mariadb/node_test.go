@@ -211,7 +211,8 @@ func (n *node) fillDisk() func() {
 	if err := os.WriteFile(n.path("data/filler"), make([]byte, diskSize), 0o600); !errors.Is(err, unix.ENOSPC) {
 		n.t.Fatalf("filling the disk: %v", err)
 	}
-	n.await(n.name+" to notice the full disk", func() bool { return strings.Contains(n.read("log.err")[before:], "No space left") })
+	// A table may be full first. The server commits until its binary log or relay log is too.
+	n.await(n.name+" to notice the full disk", func() bool { return strings.Contains(n.read("log.err")[before:], "Disk is full writing") })
 	return func() {
 		n.kill()
 		n.must(os.Remove(n.path("data/filler")))
