@@ -58,3 +58,20 @@ func TestWordPressKeepsItsOwnersAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestSourceRestsWhileOthersCopy(t *testing.T) {
+	s, copies := newScene(site.Existing, 3), 0
+	for _, phase := range newRecipe(s.Site, s.facts).newWebServers() {
+		for _, task := range phase.Tasks {
+			if task.Stdin == nil {
+				continue
+			}
+			if copies++; slices.Contains(plan.Machines(phase.Tasks), task.Stdin.Machine) {
+				t.Errorf("%s changes while %s reads from it", task.Stdin.Machine, task.Machine)
+			}
+		}
+	}
+	if copies != 2 {
+		t.Errorf("%d servers copy the settings, want 2", copies)
+	}
+}

@@ -54,17 +54,23 @@ func (r *recipe) reloadWeb() string {
 	return "find /etc/" + r.Service() + "/*-enabled -name '*drover*' -xtype l -delete\n" + test + "\nunit=" + r.Service() + "\n" + reloadUnit
 }
 
-// newWebServers sets up the servers that have no visitors yet, and creates the trees' folders on all.
+// newWebServers sets up the servers that have no visitors yet, and creates the trees' folders on all. An existing site's
+// server goes first, because its settings must not change while the others copy them.
 func (r *recipe) newWebServers() plan.Plan {
-	phase := plan.Phase{Title: "Set up the web servers"}
+	const title = "Set up the web servers"
+	var first, others []plan.Task
 	for _, m := range r.FileServers {
 		tasks := r.folders(m)
 		if m.Has(site.Web) && r.isNew(m) {
 			tasks = slices.Concat(tasks, r.copyModel(m), r.webTasks(m))
 		}
-		phase.Tasks = append(phase.Tasks, on(m, tasks...)...)
+		if r.isSource(m) {
+			first = on(m, tasks...)
+		} else {
+			others = append(others, on(m, tasks...)...)
+		}
 	}
-	return plan.Plan{phase}
+	return plan.Plan{{Title: title, Tasks: first}, {Title: title, Tasks: others}}
 }
 
 func (r *recipe) folders(m site.Machine) []plan.Task {
