@@ -34,3 +34,11 @@ func TestProblemsScript(t *testing.T) {
 		}
 	}
 }
+
+func TestProblemsScriptWithoutWebServer(t *testing.T) {
+	s := newScene(site.WordPress, 3)
+	s.Machines[0].Roles = []site.Role{site.Director}
+	if script := ProblemsScript(s.Site, s.facts, s.Machines[0]); strings.Contains(script, "curl") {
+		t.Errorf("a director fetches a page from itself:\n%s", script)
+	}
+}
