@@ -88,6 +88,8 @@ var HAProxy = []Sample{
 	{"connection rule in a backend", unused + "tcp-request connection reject", Invalid, "in a backend section"},
 	{"rule in defaults", "defaults\n" + deny, Invalid, "a name"},
 	{"shared rules", "defaults d\nmode http\n" + deny + "\nlisten l from d\nbind :8081", Invalid, "can't share"},
+	{"logs", "log global\nglobal\nlog stderr local0\nlog-tag global", Whole, ""},
+	{"log global in global", "global\nlog global", Invalid, "expected a target"},
 	{"words after global", "global daemon", Invalid, "no arguments"},
 	{"words after a name", "backend a " + deny, Doubtful, "one name"},
 	{"backend twice", "backend web", Invalid, "earlier backend"},

@@ -71,6 +71,8 @@ var Nginx = []Sample{
 	{"unused directive", "location @x { denny all; }", Refused, ""},
 	{"unused variable", "location @x { add_header A $none; }", Refused, ""},
 	{"unused return", "location @x { return 301 $none; }", Refused, ""},
+	{"unused index", "location @x { index a $host.html; }", Whole, ""},
+	{"unused index with a typo", "location @x { index a in$dex; }", Refused, ""},
 	{"unused if", "location @x { if (a) { } }", Refused, ""},
 	{"unused regexp", "location x { location ~ ( { } }", Refused, ""},
 	{"unused scheme", "location @x { proxy_pass htp://127.0.0.1; }", Refused, ""},

@@ -81,6 +81,8 @@ func (s *section) checkForm(l *line) error {
 		l.unknown = true
 	case !has(f.sections, s.kind()), s.kind() == "backend" && l.forFrontends() && l.word(0) == "tcp-request":
 		return fmt.Errorf("it can't stand in a %s section", s.kind())
+	case s.kind() == "global" && l.word(0) == "log" && l.word(1) == "global":
+		return errors.New("expected a target and a facility in the global section")
 	case s.kind() == "defaults" && s.name() == "" && (isRule(l) || l.word(0) == "acl"):
 		return errors.New("give the defaults section a name")
 	case has("default-server server bind", l.word(0)) && slices.ContainsFunc(args, func(word string) bool { return has(ruleWords, word) }):

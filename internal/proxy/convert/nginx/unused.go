@@ -52,6 +52,8 @@ func (im *importer) readValues(s *scope, d *directive) (err error) {
 		_, err = s.edit(d, model.Set)
 	case "return":
 		err = s.answer(d, &settings{}, &model.Actions{})
+	case "index":
+		_, err = s.expand(strings.Join(d.args, " "))
 	case "if":
 		_, err = s.readTest(d)
 	case "location":
