@@ -40,8 +40,20 @@ func tryDamaged(t *testing.T, first, count uint64) {
 	t.Log(verdicts)
 }
 
-// ofThisMachine matches the complaints about a file that would work on another machine.
-var ofThisMachine = regexp.MustCompile(`host not found in upstream|could not resolve address|bind\(\) to|cannot bind socket`)
+// worksElsewhere reports whether the peer would take a file on another machine. There, nginx.conf may define the variable
+// in a log's name, and the environment the one in an unused ACL.
+func worksElsewhere(s source, refusal error) bool {
+	for _, row := range []struct{ complaint, line string }{
+		{`host not found in upstream|could not resolve address|bind\(\) to|cannot bind socket`, ``},
+		{`unknown "\w+" variable`, `access_log \S*\$\w`},
+		{`missing fetch method`, `acl \S+ "\$UNSET"`},
+	} {
+		if regexp.MustCompile(row.complaint).MatchString(refusal.Error()) && regexp.MustCompile(row.line).MatchString(s.String()) {
+			return true
+		}
+	}
+	return false
+}
 
 // tryFile respells a generated file, and damages most. It returns what the peer and the import made of it.
 func tryFile(t *testing.T, program string, r *rand.Rand) (verdict string) {
@@ -79,7 +91,7 @@ func tryFile(t *testing.T, program string, r *rand.Rand) (verdict string) {
 		}
 	}
 	switch {
-	case refusal != nil && whole && !ofThisMachine.MatchString(refusal.Error()):
+	case refusal != nil && whole && !worksElsewhere(s, refusal):
 		t.Fatalf("the import is whole, but %v", refusal)
 	case refusal != nil:
 		return "refuses"

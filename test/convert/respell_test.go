@@ -106,13 +106,19 @@ func (sp *speller) haproxy(s source) (text string) {
 		if line := strings.Join(words, " "); sp.IntN(30) == 0 && !strings.Contains(line, "\x00") {
 			words = []string{`"${` + sp.variable(line) + `[*]}"`}
 		}
+		// HAProxy 2.6 reads a line again if it outgrows 1 KiB, and by then has overwritten the } of ${NAME-DEFAULT}.
+		long := len(strings.Join(words, " ")) > 1000
 		for _, word := range words {
 			if plainWord.MatchString(word) && sp.IntN(100) == 0 {
 				name := sp.variable("other")
 				head += fmt.Sprintf("setenv %s '%s'\npresetenv %[1]s other\n", name, word)
 				word = `"$` + name + `"`
 			}
-			text += sp.rarely(" ", "\t", "   ", "\v", "\f", " \r") + sp.haproxyWord(word)
+			text += sp.rarely(" ", "\t", "   ", "\v", "\f", " \r")
+			if !long {
+				word = sp.haproxyWord(word)
+			}
+			text += word
 		}
 		text += sp.rarely("", "\r", "\r or TRUE", "# it's", " # \\", " ", ` ""`, "\n") + "\n"
 	}
