@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"github.com/vishvananda/netlink"
+	"github.com/mdlayher/genetlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 
@@ -34,10 +34,20 @@ type genericHeader [4]byte
 func (h genericHeader) Len() int          { return len(h) }
 func (h genericHeader) Serialize() []byte { return h[:] }
 
+// findFamily stands in for netlink.GenlFamilyGet, which reads two bytes past its header and sends them to the kernel.
+func findFamily(name string) (genetlink.Family, error) {
+	conn, err := genetlink.Dial(nil)
+	if err != nil {
+		return genetlink.Family{}, err
+	}
+	defer conn.Close()
+	return conn.GetFamily(name)
+}
+
 // readFeatures returns the XDP features of each interface's driver, by index. It returns nil if the kernel does not
 // report them.
 func readFeatures() (map[int]driverFeatures, error) {
-	family, err := netlink.GenlFamilyGet(netdevFamily)
+	family, err := findFamily(netdevFamily)
 	if err != nil {
 		return nil, nil //nolint:nilerr // before Linux 6.3 there is none
 	}
