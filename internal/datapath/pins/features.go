@@ -7,8 +7,6 @@ import (
 	"github.com/mdlayher/genetlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
-
-	"github.com/drover-lvs/drover/internal/sys/rtnl"
 )
 
 // driverFeatures are what a driver can do with XDP: NETDEV_XDP_ACT_* of linux/netdev.h.
@@ -44,6 +42,36 @@ func findFamily(name string) (genetlink.Family, error) {
 	return conn.GetFamily(name)
 }
 
+// dump returns the replies to a dump command. The netdev family doesn't set NLM_F_MULTI, and without that flag both netlink
+// libraries stop reading before NLMSG_DONE.
+func dump(family uint16, command byte) (replies [][]byte, err error) {
+	socket, err := nl.Subscribe(unix.NETLINK_GENERIC)
+	if err != nil {
+		return nil, err
+	}
+	defer socket.Close()
+	request := nl.NewNetlinkRequest(int(family), unix.NLM_F_DUMP)
+	request.AddData(genericHeader{command, 1})
+	if err := socket.Send(request); err != nil {
+		return nil, err
+	}
+	for {
+		messages, _, err := socket.Receive()
+		if err != nil {
+			return nil, err
+		}
+		for _, m := range messages {
+			if m.Header.Type != unix.NLMSG_DONE && m.Header.Type != unix.NLMSG_ERROR {
+				replies = append(replies, m.Data)
+			} else if status := int32(binary.NativeEndian.Uint32(m.Data)); status < 0 {
+				return nil, unix.Errno(-status)
+			} else {
+				return replies, nil
+			}
+		}
+	}
+}
+
 // readFeatures returns the XDP features of each interface's driver, by index. It returns nil if the kernel does not
 // report them.
 func readFeatures() (map[int]driverFeatures, error) {
@@ -51,9 +79,7 @@ func readFeatures() (map[int]driverFeatures, error) {
 	if err != nil {
 		return nil, nil //nolint:nilerr // before Linux 6.3 there is none
 	}
-	request := nl.NewNetlinkRequest(int(family.ID), unix.NLM_F_DUMP)
-	request.AddData(genericHeader{netdevDevGet, 1})
-	messages, err := rtnl.Retry(func() ([][]byte, error) { return request.Execute(unix.NETLINK_GENERIC, 0) })
+	messages, err := dump(family.ID, netdevDevGet)
 	if err != nil {
 		return nil, fmt.Errorf("ask what the drivers can do with XDP: %w", err)
 	}
