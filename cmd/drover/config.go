@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/parts"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/director/api"
 	"github.com/drover-lvs/drover/internal/doctor"
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
@@ -100,7 +101,8 @@ func checkConfig(ctx context.Context, env *environment, o *checkOptions) error {
 	}
 	status := config.ExitStatus(c, findings, o.strict)
 	// These never change the exit status.
-	findings = slices.Concat(findings, c.Departures(), doctor.Advise(ctx, c), doctor.AdviseWorkers(ctx, c), doctor.AdviseUpgrade(ctx, new(doctor.DataPath), c))
+	findings = slices.Concat(findings, c.Departures(), doctor.Advise(ctx, c), doctor.AdviseWorkers(ctx, c),
+		doctor.AdviseUpgrade(ctx, new(doctor.DataPath), c), doctor.AdviseHooks(c, datapath.GainingXDP))
 	restart := foretell(ctx, env, c, o)
 	if restart == nil {
 		return errors.New("the check was interrupted")

@@ -95,6 +95,26 @@ func (d ifaceHooks) corrected(devices *pins.Devices) ifaceHooks {
 	return next
 }
 
+// GainingXDP names the interfaces that are at TC for lack of XDP, although their drivers have it. They move when they are
+// next attached. Versions 0.2.0 and 0.3.0 left every card like that on Linux 6.3 and later.
+func GainingXDP() (names []string, err error) {
+	err = withFolder(func(f folder) error {
+		devices, attached, err := f.ifaceHooks()
+		names = attached.gainingXDP(devices)
+		return err
+	})
+	return names, err
+}
+
+func (d ifaceHooks) gainingXDP(devices *pins.Devices) (names []string) {
+	for _, i := range d.interfaces(devices) {
+		if d[i.Index] == pins.DriverLacksXDP && devices.Choose(i.Index) == pins.DriverHasXDP {
+			names = append(names, i.Name)
+		}
+	}
+	return names
+}
+
 // with returns a copy of d, the table of each attached interface's hook (XDP or TC), with the given interfaces added. An
 // interface that is already attached keeps its hook, unless the argument hook is set or XDP no longer suits the interface.
 func (d ifaceHooks) with(interfaces []Interface, hook pins.Hook, devices *pins.Devices) (next ifaceHooks, warnings []string) {

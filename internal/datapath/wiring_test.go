@@ -92,3 +92,17 @@ func (d *installed) refusedByDriver() {
 	d.move("")
 	d.wantHook("renamed", pins.DriverRefused)
 }
+
+func TestGainingXDP(t *testing.T) {
+	card := func(name string) netlink.Link {
+		return &netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: name, ParentDev: "0000:00:03.0"}}
+	}
+	devices := &pins.Devices{ByIndex: map[int]netlink.Link{2: card("misjudged"), 3: card("chosen"), 4: card("native"), 5: &netlink.Veth{}}}
+	attached := ifaceHooks{2: pins.DriverLacksXDP, 3: pins.AskedForTC, 4: pins.DriverHasXDP, 5: pins.DriverLacksXDP}
+	if diff := cmp.Diff([]string{"misjudged"}, attached.gainingXDP(devices)); diff != "" {
+		t.Error(diff)
+	}
+	if diff := cmp.Diff(attached, attached.corrected(devices)); diff != "" {
+		t.Errorf("a card moves while it carries traffic: %s", diff)
+	}
+}

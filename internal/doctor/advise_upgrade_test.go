@@ -3,8 +3,10 @@ package doctor
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/datapath"
 )
 
@@ -33,5 +35,12 @@ func TestAdviseUpgrade(t *testing.T) {
 		if got := AdviseUpgrade(t.Context(), unreadable{err: row.err}, c); len(got) != row.want {
 			t.Errorf("%s: got %v, want %d findings", name, got, row.want)
 		}
+	}
+}
+
+func TestAdviseHooks(t *testing.T) {
+	got := AdviseHooks(&config.Config{File: "a.conf"}, func() ([]string, error) { return []string{"eth1"}, nil })
+	if len(got) != 1 || !got[0].Advice || !strings.HasPrefix(got[0].String(), "a.conf:1: eth1 moves from TC to XDP") {
+		t.Errorf("got %v", got)
 	}
 }
