@@ -7,6 +7,7 @@
 # such as -test.run=TestCommands, or -soak for all combinations and the long random runs.
 #
 #   DROVER_KERNEL_SEED     what the made-up cases begin with (by chance; it is printed)
+#   DROVER_KERNEL_VERSION  another kernel, for the tests that don't compare with ip_vs
 #   DROVER_KERNEL_VM       the script that boots the machine (test/machine/run.sh)
 #   DROVER_KERNEL_TIMEOUT  seconds that the machine may run (3600)
 set -euo pipefail
@@ -26,7 +27,7 @@ cp -r internal/lvs/ipvsadm/testdata/{40-golden.txt,50-errors.txt,state} internal
 cp -r /usr/share/doc/keepalived/samples "$share/samples"
 
 status=0
-"$vm" --share-ro "$share" --with "$(command -v curl)" --with "$(command -v ethtool)" --with "$(command -v nft)" --with "$(command -v keepalived)" --with "$(command -v stdbuf)" \
+"$vm" ${DROVER_KERNEL_VERSION:+--kernel "$DROVER_KERNEL_VERSION"} --share-ro "$share" --with "$(command -v curl)" --with "$(command -v ethtool)" --with "$(command -v nft)" --with "$(command -v keepalived)" --with "$(command -v stdbuf)" \
   --cable virtio --cable virtio --cable virtio --cable virtio --cable e1000 --cable e1000 \
   --with /usr/libexec/coreutils/libstdbuf.so --mem 2048 --timeout "$timeout" test/kernel/guest.sh "$seed" "$timeout" "$@" |
   tee "$share/output" || status=$?

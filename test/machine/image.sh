@@ -26,7 +26,7 @@ put() { # put FILE: this host's, with the libraries or the interpreter that it n
 
 modules=$(echo "$kernel"/lib/modules/*)
 for part in modules.{builtin,dep,alias,symbols} kernel/{net,fs/9p,fs/netfs,fs/fscache,lib,crypto,drivers/virtio,drivers/char} \
-  kernel/arch/x86/crypto kernel/drivers/net/{bonding,ipvlan,wireguard,ethernet/intel/e1000} kernel/drivers/net/{veth,dummy,macvlan,ifb,tun,vrf,virtio_net,net_failover}.ko \
+  kernel/arch/x86/crypto kernel/drivers/net/{bonding,ipvlan,wireguard,ethernet/intel/e1000} kernel/drivers/net/{veth,dummy,macvlan,ifb,tun,vrf,virtio_net,net_failover}.ko{,.xz} \
   kernel/net/core/failover.ko; do
   [ ! -e "$modules/$part" ] || (cd "${kernel}" && cp -a --parents "lib/modules/${modules##*/}/$part" "$root")
 done

@@ -7,7 +7,7 @@
 #   --share-ro DIR    the same, read-only
 #   --with FILE       have a program of this host there too, at the same path, with its libraries; repeatable
 #   --cable MODEL     two network cards, virtio or e1000, joined to each other and to nothing else; repeatable
-#   --kernel VERSION  6.1, or Debian 11's 5.10
+#   --kernel VERSION  6.1, Debian 11's 5.10, or 6.12
 #   --mem MB          its memory (1024)
 #   --timeout SECONDS end it then (600)
 #

@@ -132,6 +132,10 @@ var peerSlices = []slice{
 		"test/ipvs/run.sh 6.1 -seed=$SEED",
 		"test/doctor/run.sh 6.1",
 	)},
+	// Since Linux 6.3, the kernel's word on a driver decides between XDP and TC.
+	{name: "kernel-6.12", tier: rotating, seconds: 120, needs: "setup-kernel", paths: "internal/datapath/pins/ test/devices/ test/machine/", commands: run(
+		"env DROVER_KERNEL_VERSION=6.12 test/kernel/run.sh -test.run=^TestDevices$",
+	)},
 	{name: "kernel-rows", tier: soakOnly, seconds: 400, needs: "setup-kernel", commands: run(
 		kernel + "-soak -test.run=^Test(BondFailover|Connections|Devices|SyncPair|Traffic)$ " +
 			"-test.skip=^TestBondFailover$/^tc$|^TestConnections$/^NAT$|^TestTraffic$/(kept_cases|made_up)",
@@ -264,13 +268,13 @@ var siteSlices = []slice{
 		lamp + "-run=^TestConsole$",
 	)},
 	{name: "lamp-nginx", tier: soakOnly, seconds: 240, needs: machines, commands: run(lamp + "-run=^TestWordPress$ -blog-server=nginx")},
-	{name: "lamp-reboots", tier: soakOnly, seconds: 220, needs: machines, commands: run(lamp + "-run=^TestRebootInTurn$ -reboots=1 -swap-releases")},
+	{name: "lamp-reboots", tier: soakOnly, seconds: 150, needs: machines, commands: run(lamp + "-run=^TestRebootInTurn$ -reboots=1 -swap-releases")},
 
 	{name: "deploy-existing", tier: rotating, seconds: 250, needs: machines, paths: deploy, commands: run(
 		mysql84 + lamp + "-run=^Test(DeployExisting|SoakDeployMySQL)$",
 	)},
 	{name: "deploy-apps", tier: rotating, seconds: 200, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy(Shop|Folder|None)$")},
-	{name: "deploy-https", tier: rotating, seconds: 300, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy.*HTTPS$")},
+	{name: "deploy-https", tier: rotating, seconds: 250, needs: machines, paths: deploy, commands: run(lamp + "-run=^TestSoakDeploy.*HTTPS$")},
 	{name: "deploy-move", tier: soakOnly, seconds: 130, needs: machines, commands: run(lamp + "-run=^TestSoakDeployMove$")},
 	{name: "deploy-changes", tier: soakOnly, seconds: 300, needs: machines, commands: run(lamp + "-run=^TestSoakDeployChanges$")},
 	{name: "deploy-replace", tier: soakOnly, seconds: 250, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy(Pair|Replace)$")},
