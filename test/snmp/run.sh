@@ -13,7 +13,7 @@ cat >"$share/guest.sh" <<'END'
 #!/bin/sh
 cp /host/drover /host/snmp.test /usr/bin/
 modprobe ip_vs
-DROVER=/usr/bin/drover exec snmp.test -test.v -test.timeout=1500s "$@"
+DROVER=/usr/bin/drover exec snmp.test -test.v -test.timeout=1500s -patience=5m "$@"
 END
 with=()
 for program in keepalived snmpd snmptrapd snmpbulkwalk nft; do with+=(--with "$(command -v $program)"); done
