@@ -189,15 +189,12 @@ func (p *pair) compareConnections(base int) error {
 // seconds. So a difference must stay.
 func (p *pair) sameConnections(keep func(line string) bool, apart, least int) error {
 	for begin := time.Now(); ; time.Sleep(100 * time.Millisecond) {
-		asked := time.Now()
 		kernel, drover, err := p.ask(func(d *director) (result, error) { return d.line("-Lnc") })
 		if err != nil {
 			return err
 		}
-		// Timers run on during a listing, which can take seconds in a slow emulator.
-		took := int(time.Since(asked).Seconds())
 		all := connections(kernel.Stdout, keep)
-		lines := differences(all, connections(drover.Stdout, keep), apart+took)
+		lines := differences(all, connections(drover.Stdout, keep), apart)
 		if len(lines) == 0 && len(all) >= least {
 			return nil
 		}
