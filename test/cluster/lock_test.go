@@ -19,6 +19,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster/lock"
 	"github.com/drover-lvs/drover/test/faults"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 var (
@@ -70,6 +71,12 @@ func (m *Machine) faulty() *faults.Machine {
 			return []int{m.Agent.Process.Pid}
 		},
 	}
+}
+
+// leader returns the index of the machine that leads etcd.
+func (s *lockSite) leader() int {
+	_, name := voters(s.Machines[0])
+	return slices.IndexFunc(s.Machines, func(m *Machine) bool { return m.Name == name })
 }
 
 // awaitGrants waits until each of the contenders has had the lock once more.
@@ -138,14 +145,36 @@ func TestSlowLockHistory(t *testing.T) {
 	t.Parallel()
 	s := newLockSite(t)
 	s.try(1, func() {
-		_, name := voters(s.Machines[0])
-		leader := slices.IndexFunc(s.Machines, func(m *Machine) bool { return m.Name == name })
+		leader := s.leader()
 		unpin, thaw := s.pin(s.contenders[leader]), s.faulty[leader].Freeze()
 		defer faults.All(unpin, s.faulty[leader].Unplug())()
 		time.Sleep(lock.TTL / 2) // the length of the fault
 		thaw()
 		s.awaitGrants(s.contenders[(leader+1)%len(s.Machines)])
 	})
+}
+
+// TestSlowLocksOutliveFrozenLeader freezes etcd's leader until every lease has run out by its own clock. When it wakes
+// up, the locks that the next leader has renewed must stay.
+func TestSlowLocksOutliveFrozenLeader(t *testing.T) {
+	t.Parallel()
+	// etcd revokes 16 leases at a time, and gives up on each after 7 seconds.
+	const locks, secondBatch = 24, 10 * time.Second
+	s := newLockSite(t)
+	leader := s.leader()
+	client := lock.NewClient(s.Machines[(leader+1)%len(s.Machines)].lockSocket())
+	for i := range locks {
+		l, err := client.Acquire(t.Context(), lock.Request{Name: fmt.Sprint("job", i), Wait: limit})
+		must.NoError(t, err)
+		defer func() { _ = l.Release(t.Context()) }()
+	}
+	thaw := s.faulty[leader].Freeze()
+	time.Sleep(lock.TTL + time.Second) // the length of the fault
+	thaw()
+	time.Sleep(secondBatch)
+	if holders, err := client.List(t.Context()); err != nil || len(holders) != locks {
+		t.Errorf("%d of %d locks are still held: %v", len(holders), locks, err)
+	}
 }
 
 // TestSoakLocks injects random faults. A third are double, and half outlast the lease of a holder on the first victim.

@@ -17,12 +17,13 @@ import (
 
 // serve connects the gate to etcd's two protocols: HTTP for peers, and gRPC for clients.
 func serve(e *embed.Etcd, g *gate, check interceptor) (stop func()) {
+	var expiries expiryFilter
 	peers := &http.Server{
-		Handler:     etcdhttp.NewPeerHandler(e.GetLogger(), e.Server),
+		Handler:     expiries.wrap(etcdhttp.NewPeerHandler(e.GetLogger(), e.Server)),
 		ReadTimeout: 5 * time.Minute, // as in etcd: a snapshot is one request
 		ErrorLog:    slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug),
 	}
-	clients := v3rpc.Server(e.Server, nil, check.call, grpc.ChainStreamInterceptor(check.stream),
+	clients := v3rpc.Server(e.Server, nil, check.call, grpc.ChainStreamInterceptor(check.stream), grpc.ChainUnaryInterceptor(expiries.track),
 		grpc.UnaryInterceptor(guardCall), grpc.StreamInterceptor(guardStream),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: 30 * time.Second, Timeout: 20 * time.Second}))

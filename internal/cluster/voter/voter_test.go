@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/cluster/store"
+	"github.com/drover-lvs/drover/internal/cluster/store/etcd"
 	"github.com/drover-lvs/drover/internal/cluster/store/storetest"
 	"github.com/drover-lvs/drover/internal/cluster/voter"
 	"github.com/drover-lvs/drover/test/must"
@@ -99,6 +100,28 @@ func TestSlowRevokedClientIsCutOff(t *testing.T) {
 	await("an error with the last known keys", func(s store.State) bool {
 		return errors.Is(s.Err, store.ErrUnavailable) && s.Find("before").Version != 0
 	})
+}
+
+func TestSlowFollowerExpiresNoLease(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	s := newSite(t)
+	s.start(s.options())
+	o, follower := s.join(s.client())
+	c := etcd.Dial(etcd.Options{TLS: s.tls, Endpoints: func() []string { return []string{o.Address.String()} }})
+	defer c.Close()
+	lease, err := c.Grant(t.Context(), time.Minute)
+	must.NoError(t, err)
+	defer lease.Detach()
+
+	refusal := follower.Expire(t.Context(), int64(lease.ID()))
+	if _, err := c.Renew(t.Context(), lease.ID(), true); refusal == nil || err != nil {
+		t.Fatalf("the expiry returned %v, and the next renewal %v; want only the first to fail", refusal, err)
+	}
+	must.Retry(t, func() error { return lease.Revoke(t.Context()) })
+	if _, err := c.Renew(t.Context(), lease.ID(), true); !errors.Is(err, store.ErrLeaseLost) {
+		t.Errorf("after a client's revocation, a renewal returned %v", err)
+	}
 }
 
 func TestSlowVotersDie(t *testing.T) {
