@@ -63,9 +63,13 @@ trap 'rm -rf "$work"' EXIT
 kernel=$("$here/kernel.sh" "$version") || exit 126
 "$here/image.sh" "$kernel" "$work/image" "${with[@]}" -- "$@" || exit 126
 
+# With a thread for each CPU, QEMU 7.2 can run stale code after the kernel has patched itself, and Linux 6.12 panics.
+# The older kernels keep their threads, because their long tests need both cores.
+threads=multi
+[ "$version" != 6.12 ] || threads=single
 # QEMU's emulation of AVX computes wrong results in Debian 12: Nehalem has none.
 # On a busy host, the self-tests of the kernel's cryptography can hang the boot.
-machine=(-nodefaults -no-user-config -no-reboot -display none -machine "pc,usb=off,vmport=off" -accel "tcg,thread=multi" -cpu Nehalem
+machine=(-nodefaults -no-user-config -no-reboot -display none -machine "pc,usb=off,vmport=off" -accel "tcg,thread=$threads" -cpu Nehalem
   -smp 2 -m "$memory" -kernel "$(echo "$kernel"/boot/vmlinuz-*)" -initrd "$work/image"
   -append "console=ttyS0,115200 quiet loglevel=3 panic=-1 mitigations=off nokaslr no_timer_check cryptomgr.notests tsc=reliable random.trust_cpu=on rdinit=/init"
   -serial "file:$work/console" -device "virtio-serial-pci,max_ports=4"
