@@ -10,7 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-var cookieAge = flag.Bool("cookie-age", false, "run TestSoakCookieAge, which waits for two minutes")
+var cookieAge = flag.Bool("cookie-age", false, "run TestSoakCookieAge, which waits for up to three minutes")
 
 // TestSoakCookieAge: a cookie is valid in the kernel's next minute, and not in the one after. No test can set that clock.
 func TestSoakCookieAge(t *testing.T) {
@@ -26,9 +26,17 @@ func TestSoakCookieAge(t *testing.T) {
 		for port := range uint16(2 * clients) {
 			c := &talk{rig: r, pool: p, request: p.front.request(lvs.TCP, masqPort)}
 			c.request.from = withPort(c.request.from, 2000+port)
-			c.greet(fullSYN)
 			talks = append(talks, c)
 		}
+	}
+	// The cookie changes when the kernel's minute begins. From a minute's last second, 61 seconds would skip the next one.
+	for first, begin := talks[0].greet(fullSYN).seq, time.Now(); talks[0].greet(fullSYN).seq == first; time.Sleep(time.Second) {
+		if time.Since(begin) > 2*time.Minute {
+			t.Fatal("the cookie never changes")
+		}
+	}
+	for _, c := range talks {
+		c.greet(fullSYN)
 	}
 	time.Sleep(61 * time.Second)
 	for pair := range slices.Chunk(talks, 2) {
