@@ -122,12 +122,14 @@ func configure(row *directorDest, d lvs.Destination) {
 // stages a server's new settings in d.Next, together with the index of the service's new list. If the two indexes match, the
 // copy has the staged settings, and zeroed reports whether the commit resets the server's counters.
 func rowIn(d *directorDest, block uint32) (row directorDest, zeroed bool) {
-	row = *d
-	if atomic.LoadUint32(&d.Next.Block) != block {
-		return row, false
+	if atomic.LoadUint32(&d.Next.Block) == block {
+		// If the commit ends during the copy, d has its settings, and d.Next may have those of the next commit.
+		if row = *d; atomic.LoadUint32(&d.Next.Block) == block {
+			applyNext(&row)
+			return row, row.Next.Zero != 0
+		}
 	}
-	applyNext(&row)
-	return row, d.Next.Zero != 0
+	return *d, false
 }
 
 // applyNext overwrites a real server's settings with those that a commit has staged in d.Next.

@@ -3,7 +3,11 @@ package datapath
 import (
 	"errors"
 	"net/netip"
+	"sync/atomic"
 	"testing"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
@@ -67,5 +71,36 @@ func TestReaderSeesWholeLists(t *testing.T) {
 	}
 	if mixed > 0 || seen[1] < 2 || seen[2] < 2 {
 		t.Errorf("%d lists of old and new weights; lists seen by weight: %v", mixed, seen)
+	}
+}
+
+// TestRowMatchesItsList: a reader gets the active list's weight at every step of a commit.
+func TestRowMatchesItsList(t *testing.T) {
+	// The row is outside Go's heap, like a map's, so the race detector ignores it.
+	memory, err := unix.Mmap(-1, 0, int(unsafe.Sizeof(directorDest{})), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
+	must.NoError(t, err)
+	defer func() { must.NoError(t, unix.Munmap(memory)) }()
+	d := (*directorDest)(unsafe.Pointer(&memory[0]))
+	const commits = 1_000_000
+	var active atomic.Uint32
+	var done atomic.Bool
+	go func() {
+		defer done.Store(true)
+		for block := uint32(1); block <= commits; block++ {
+			setNext(d, &directorDest{Weight: block}, block, false)
+			active.Store(block)
+			applyNext(d)
+			clearNext(d)
+		}
+	}()
+	wrong := 0
+	for !done.Load() {
+		block := active.Load()
+		if row, zeroed := rowIn(d, block); block != 0 && active.Load() == block && (row.Weight != block || zeroed) {
+			wrong++
+		}
+	}
+	if wrong > 0 {
+		t.Errorf("%d reads had the settings of another list", wrong)
 	}
 }
