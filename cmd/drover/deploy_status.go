@@ -17,7 +17,8 @@ func newDeployStatus(env *environment, f *deployFlags) *cobra.Command {
 		Use:   "status",
 		Short: "Show how the site is doing",
 		Long: `Show the directors' problems, the machines, releases, jobs and newest backup.
-Each web server also fetches the first page of each site.
+Each web server also fetches the first page of each site, and each database
+server must list the backups within a minute.
 
 Exit status: 0 if all is well, and 1 otherwise.`,
 		Args: noArgs,

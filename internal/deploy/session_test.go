@@ -99,6 +99,20 @@ func TestStatus(t *testing.T) {
 	}
 }
 
+func TestStatusWithoutBackup(t *testing.T) {
+	for _, answer := range []string{"", "backup 0001-01-01T00:00:00Z"} { // the second can't be read
+		v, s := session(), Status{Backup: time.Now()} // another machine has listed one
+		c := v.contacts[2]
+		if s.add(v.Site, c, answer); len(s.Problems) != 1 || !strings.HasPrefix(s.Problems[0], "rs13 can't list any backup") {
+			t.Errorf("%q gives the problems %q", answer, s.Problems)
+		}
+		s, c.facts.Applied.App = Status{}, site.None
+		if s.add(v.Site, c, answer); len(s.Problems) != 0 {
+			t.Errorf("a site without an app has the problems %q", s.Problems)
+		}
+	}
+}
+
 func TestLostFiles(t *testing.T) {
 	lost := &lostFiles{folder: t.TempDir()}
 	must.NoError(t, os.MkdirAll(lost.folder+"/plugins/kept", 0o755))

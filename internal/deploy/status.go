@@ -56,7 +56,7 @@ const statusScript = `set +e
 cat ` + recipe.JobResults + `/* | sed 's/^/job /'
 find /run/drover-cron -type f -mmin +5 -printf 'running %f, since %TF %TR\n'
 [ -n "$(ls ` + plan.State + `/undo)" ] && echo run unfinished
-timeout 15 drover backup list --json | sed -n 's/^    "time": "\(.*\)",$/backup \1/p'
+timeout 60 drover backup list --json | sed -n 's/^    "time": "\(.*\)",$/backup \1/p'
 printf 'director %s\n' "$(timeout 15 drover status --json | tr -d '\n')"
 `
 
@@ -128,6 +128,7 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 	if c.Has(site.Database) {
 		m.Database = roleOf(f.Database)
 	}
+	var newest time.Time
 	for line := range strings.Lines(answer) {
 		switch key, value, _ := strings.Cut(strings.TrimSpace(line), " "); key {
 		case "job":
@@ -139,14 +140,27 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 		case "run":
 			s.problem(unfinished)
 		case "backup":
-			if t, _ := time.Parse(time.RFC3339, value); t.After(s.Backup) {
-				s.Backup = t
+			if t, _ := time.Parse(time.RFC3339, value); t.After(newest) {
+				newest = t
 			}
 		case "director":
 			if c.Has(site.Director) {
 				m.Director = s.addVerdict(c.Name, value)
 			}
 		}
+	}
+	s.addBackup(c, newest)
+}
+
+// addBackup adds the newest backup that a machine has listed. The agents' reports are not enough: an agent may still use a
+// connection to the repository that a restore could not open.
+func (s *Status) addBackup(c *contact, newest time.Time) {
+	if newest.After(s.Backup) {
+		s.Backup = newest
+	}
+	applied := c.facts.Applied
+	if m, _ := applied.At(c.Address); newest.IsZero() && m.Has(site.Database) && applied.App != site.None {
+		s.problem(`%s can't list any backup: run "drover backup list" there to see why.`, c.Name)
 	}
 }
 

@@ -45,6 +45,9 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 	}
 
 	next(`(?s)All is well.*rs3: .*"[A-Z]+ /.*PHP 8.*rs3: .*load average`)
+	run(t, s, "rs3", "mv /srv/backups/site /srv/backups/moved")
+	expectText(t, deploy(t, s, "! drover deploy status"), "rs1 can't list any backup")
+	run(t, s, "rs3", "mv -T /srv/backups/moved /srv/backups/site")
 	next("mail to you@example.org: accepted")
 	deploy(t, s, `drover deploy test-alerts; drover deploy run --on rs3 -- php -r 'exit(mail("a@example.org", "From PHP", "") ? 0 : 1);'`)
 	for _, pattern := range []string{`Subject: \[rs1\] This is a test`, `hook {"director":"rs2".*This is a test`, "Subject: From PHP"} {
