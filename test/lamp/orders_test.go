@@ -68,7 +68,7 @@ func giveOrders(t *testing.T, s lamp.Site, console string) {
 	run(t, s, "rs2", "systemctl stop drover; systemctl stop busy")
 	until("rs1", "drover logs | grep 'has finished an order: restore'")
 	run(t, s, "rs2", `systemctl start drover; test $(mariadb -Ne 'SELECT COUNT(*) FROM shop.products') = 0`)
-	until("rs2", "test $(drover status | grep -c 'stands by') = 2")
+	until("rs2", "test $(drover status | tee >(cat >&2) | grep -cE ':3306 +stands by') = 2")
 	act("replace")
 	until("rs1", products+" | grep -F '"+want+"'")
 
