@@ -46,6 +46,7 @@ func giveOrders(t *testing.T, s lamp.Site, console string) {
 	run(t, s, "rs2", "drover server disable 192.0.2.12")
 	check("rs1", "rs2", "it is disabled in")
 	act("maintenance")
+	order(t, s.Browser()) // rs1 serves alone, reads included
 	run(t, s, "rs1", `test "$(drover mariadb switchover 2>&1 | grep -c 'would send no writes to rs2')" = 1`)
 	run(t, s, "rs2", "drover server enable 192.0.2.12")
 	check("rs1", "rs2", "transactions_behind")

@@ -57,6 +57,12 @@ func TestVIPs(t *testing.T) {
 		status := s.in(lab.Director, "drover", "status")
 		return strings.Count(status, "stands by") == 2 && strings.HasPrefix(status, "All is well")
 	})
+
+	t.Log("the primary takes the reads of a disabled replica")
+	s.in(lab.Director, "drover", "server", "disable", db2.addr.String())
+	s.leads(s.reader, db1)
+	s.in(lab.Director, "drover", "server", "enable", db2.addr.String())
+	s.awaitPool(s.reader, "db2")
 	l := s.startLoad(gentle)
 
 	t.Log("a replica that lags loses the readers, raises an alarm, and can't take over")

@@ -89,10 +89,10 @@ func New(host daemon.DirectorHost, o Options) *Director {
 // Run waits for the first configuration, and then maintains the pools until the director stops.
 func (d *Director) Run(ctx context.Context) error {
 	d.startedAt = d.options.Now()
-	d.start(<-d.configs)
-	d.updateSuspended()
 	d.checks = checker.New(d.report)
 	defer d.checks.Close()
+	d.start(<-d.configs)
+	d.updateSuspended()
 	d.startChecks()
 	d.loop()
 	d.quick.replace(nil)

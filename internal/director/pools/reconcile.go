@@ -47,7 +47,10 @@ func (d *Director) reconcile(first ...status.Event) {
 		d.host.Emit(e)
 	}
 	for i, p := range dirty {
-		d.confirmHolds(p)
+		for _, key := range d.appliedHolds(p) {
+			d.checks.ConfirmHold(key)
+		}
+		d.checks.SetDisabled(p.vs.Name, p.disabledDatabases())
 		d.emitStarted(p, changes[i])
 		for _, change := range changes[i] {
 			d.resetClients(p, change)

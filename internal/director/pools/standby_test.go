@@ -1,10 +1,14 @@
 package pools
 
 import (
+	"fmt"
+	"net/netip"
 	"testing"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config/pool"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
 func TestDownSinceIsNotTheSwitchover(t *testing.T) {
@@ -23,6 +27,27 @@ func TestDownSinceIsNotTheSwitchover(t *testing.T) {
 		d.dateFailures(pools)
 		if got := pools[0].Servers[0].Since.Sub(switchover); got != step.hours*time.Hour {
 			t.Errorf("%s: since is %v after the switchover, want %d hours", step.name, got, step.hours)
+		}
+	}
+}
+
+func TestDisabledDatabases(t *testing.T) {
+	vs := databases(checker.Role{})
+	replica := &vs.RealServers[1]
+	replica.Checks[0].Addr = netip.MustParseAddrPort("203.0.113.12:3306") // connect_ip
+	replica.Checks = append(replica.Checks, checker.Check{Kind: checker.KindPing})
+	for name, c := range map[string]struct {
+		override pool.Override
+		want     string
+	}{
+		"enabled":  {want: "[]"},
+		"disabled": {pool.Override{Disabled: true}, "[203.0.113.12]"},
+		"weight 0": {pool.Override{Weight: new(int32)}, "[203.0.113.12]"},
+	} {
+		p := poolState{vs: &vs}
+		p.state, _ = pool.Next(&vs, pool.NewState(&vs), []pool.Verdict{{}, {Alive: true, Override: c.override}})
+		if got := fmt.Sprint(p.disabledDatabases()); got != c.want {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/pool"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
 // maxWait returns how long new connections to a virtual server wait for a database's primary. It is 0 unless the virtual
@@ -46,14 +47,10 @@ func (p *poolState) services() []lvs.ServiceState {
 	return services
 }
 
-// confirmHolds reports to each primary that has asked for a hold that the data path has applied it.
-func (d *Director) confirmHolds(p *poolState) {
-	if !p.waits || d.dataPathErr != nil || len(p.refused) > 0 || d.checks == nil {
-		return
+// appliedHolds returns the checks whose primary has asked for a hold, once the data path has applied it.
+func (d *Director) appliedHolds(p *poolState) []checker.Key {
+	if !p.waits || d.dataPathErr != nil || len(p.refused) > 0 {
+		return nil
 	}
-	for _, key := range slices.Concat(p.checks...) {
-		if d.checkStates[key].Last.Holds {
-			d.checks.ConfirmHold(key)
-		}
-	}
+	return slices.DeleteFunc(slices.Concat(p.checks...), func(key checker.Key) bool { return !d.checkStates[key].Last.Holds })
 }

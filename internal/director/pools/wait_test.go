@@ -1,12 +1,15 @@
 package pools
 
 import (
+	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
@@ -75,5 +78,25 @@ func TestNoWait(t *testing.T) {
 			defer s.end()
 			s.wantsWait(name, "00", false)
 		})
+	}
+}
+
+func TestHoldIsConfirmedOnlyWhenApplied(t *testing.T) {
+	for name, c := range map[string]struct {
+		waits   bool
+		err     error
+		refused []status.LeftOut
+		want    []checker.Key
+	}{
+		"applied":                {waits: true, want: []checker.Key{"primary"}},
+		"connections don't wait": {},
+		"the data path fails":    {waits: true, err: errors.New("no memory")},
+		"a change is refused":    {waits: true, refused: []status.LeftOut{{}}},
+	} {
+		d := &Director{dataPathErr: c.err, checkStates: map[checker.Key]checker.State{"primary": {Last: checker.Result{Holds: true}}}}
+		p := &poolState{waits: c.waits, refused: c.refused, checks: [][]checker.Key{{"replica"}, {"primary"}}}
+		if got := d.appliedHolds(p); !slices.Equal(got, c.want) {
+			t.Errorf("%s: confirms %q, want %q", name, got, c.want)
+		}
 	}
 }

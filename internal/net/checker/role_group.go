@@ -19,6 +19,7 @@ type roleGroups struct {
 	mu       sync.Mutex // protects the fields below, and all that the members hold
 	members  []*roleMember
 	draining []netip.Addr
+	disabled map[string][]netip.Addr // by Role.Group
 }
 
 type roleMember struct {
@@ -113,7 +114,7 @@ func (g *roleGroups) judge(m *roleMember) error {
 	if m.Writer {
 		return m.asWriter(g.peers(m))
 	}
-	return m.asReader(g.peers(m), g.draining)
+	return m.asReader(g.peers(m), slices.Concat(g.draining, g.disabled[m.Group]))
 }
 
 // SetDraining names the machines that have asked to be drained. If no other replica can take the reads, the primary passes its
@@ -122,6 +123,21 @@ func (r *Runner) SetDraining(machines []netip.Addr) {
 	r.roles.mu.Lock()
 	defer r.roles.mu.Unlock()
 	r.roles.draining = slices.Clone(machines)
+}
+
+// SetDisabled names the servers of a Role.Group that get no connections even if they pass their checks. The primary does not
+// leave the reads to them.
+func (r *Runner) SetDisabled(group string, servers []netip.Addr) {
+	r.roles.mu.Lock()
+	defer r.roles.mu.Unlock()
+	if r.roles.disabled == nil {
+		r.roles.disabled = map[string][]netip.Addr{}
+	}
+	if len(servers) == 0 {
+		delete(r.roles.disabled, group)
+		return
+	}
+	r.roles.disabled[group] = slices.Clone(servers)
 }
 
 // setServing records whether a MariaDB server gets traffic from its pool of writers or readers. A server that doesn't answer

@@ -102,3 +102,36 @@ func TestPrimaryRelievesDrainingReplica(t *testing.T) {
 		}
 	}
 }
+
+func TestPrimaryRelievesDisabledReplicas(t *testing.T) {
+	var r Runner
+	g, role := &r.roles, &Role{MaxLag: time.Second, Group: "shop"}
+	db2, db3 := netip.MustParseAddr("192.0.2.12"), netip.MustParseAddr("192.0.2.13")
+	primary := g.join(role, db2.Prev(), false)
+	g.record(primary, roleSample{id: 1, primaryID: 1, epoch: 1, writable: true, canCommit: true}, nil)
+	for id, address := range map[uint32]netip.Addr{2: db2, 3: db3} {
+		replica := g.join(role, address, true)
+		g.record(replica, roleSample{id: id, primaryID: 1, epoch: 1, isReplica: true, sourceID: 1}, nil)
+		if err := g.judge(replica); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, step := range []struct {
+		name, group        string
+		disabled, draining []netip.Addr
+		reads              bool
+	}{
+		{"both, in another pool", "blog", []netip.Addr{db2, db3}, nil, false},
+		{"one of two", "shop", []netip.Addr{db2}, nil, false},
+		{"the other drains", "shop", []netip.Addr{db2}, []netip.Addr{db3}, true},
+		{"both", "shop", []netip.Addr{db2, db3}, nil, true},
+		{"enabled in another pool", "blog", nil, nil, true},
+		{"enabled", "shop", nil, nil, false},
+	} {
+		r.SetDisabled(step.group, step.disabled)
+		r.SetDraining(step.draining)
+		if err := g.judge(primary); (err == nil) != step.reads {
+			t.Errorf("%s: the primary's check returns %v", step.name, err)
+		}
+	}
+}
