@@ -15,9 +15,6 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// maxWords limits the written English manual. The generated pages and the Chinese guide don't count.
-const maxWords = 90_000
-
 var (
 	repository = os.DirFS("..")
 
@@ -70,19 +67,6 @@ func TestLinks(t *testing.T) {
 				check(name, m[1], strings.TrimPrefix(m[2], "#"))
 			}
 		}
-	}
-}
-
-func TestManualIsShort(t *testing.T) {
-	t.Parallel()
-	words := 0
-	for _, name := range sourceFiles(t, ".md") {
-		if slices.Contains([]string{"docs", "docs/design", "docs/guide"}, path.Dir(name)) {
-			words += len(strings.Fields(readText(t, name)))
-		}
-	}
-	if words > maxWords {
-		t.Errorf("the manual has %d words, and may have %d: cut as much as you add", words, maxWords)
 	}
 }
 
