@@ -8,7 +8,7 @@ import (
 )
 
 // release is Drover's version number. The distribution packages take their version from this constant.
-const release = "0.4.0"
+const release = "0.5.0"
 
 func newVersionCommand(env *environment) *cobra.Command {
 	return &cobra.Command{

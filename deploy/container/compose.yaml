@@ -1,7 +1,7 @@
 # A director in the host's network. docs/guide/containers.md says how to prepare the host.
 services:
   director:
-    image: localhost/drover:0.4.0
+    image: localhost/drover:0.5.0
     pull_policy: never
     restart: unless-stopped
     network_mode: host

@@ -18,7 +18,7 @@ spec:
       hostNetwork: true
       containers:
         - name: director
-          image: localhost/drover:0.4.0
+          image: localhost/drover:0.5.0
           securityContext:
             readOnlyRootFilesystem: true
             capabilities:

@@ -15,7 +15,7 @@ import (
 )
 
 // benchRelease is the commit whose programs run beside this version's.
-const benchRelease = release.V030
+const benchRelease = release.V040
 
 // releaseStages names that release's stages, in the order of its enum stage. The empty name is the entry program.
 var releaseStages = []string{

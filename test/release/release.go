@@ -15,6 +15,7 @@ const (
 	V010 = "a01042e"
 	V020 = "2d296ec"
 	V030 = "7b0bdf57"
+	V040 = "d3eadc35"
 )
 
 // build makes bin/releases/COMMIT/drover unless it exists. The lock lets the tests of several packages share one build.

@@ -38,11 +38,17 @@ func TestSlowReleased030(t *testing.T) {
 	takeOver(t, release.Program(t, release.V030))
 }
 
+func TestSlowReleased040(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+	takeOver(t, release.Program(t, release.V040))
+}
+
 // TestSlowReleasedUnderTraffic upgrades the last release's data path. No open connection and no new one fails.
 func TestSlowReleasedUnderTraffic(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	old := release.Program(t, release.V030)
+	old := release.Program(t, release.V040)
 	for _, mode := range []lab.Mode{lab.DR, lab.NAT, lab.TUN, lab.FNAT} {
 		t.Run(string(mode), func(t *testing.T) {
 			c := newCluster(t, lab.Config{Mode: mode, Family: lab.V4})
