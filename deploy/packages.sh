@@ -11,17 +11,12 @@ shift
 rm -rf "$out"
 mkdir -p "$out"
 go run -trimpath ./cmd/drover pages "$PAGES"
-# These packages are on no packet's or request's path. Without inlining, the program is 2 MB smaller.
-without_inlining=(
-  -gcflags={github.com/{osrg/gobgp,minio/minio-go,jcmturner,go-ldap},go.etcd.io/etcd/{server,etcdutl}}/...=-l
-  -gcflags={./internal/{deploy,lab,doctor,proxy/convert,console,cluster,agent/{backup,mariadb,member,order}}/...,./cmd/drover}=-l
-)
 
 for ARCH in "$@"; do
   files=$out/$ARCH
   mkdir "$files"
   PROGRAM=$files/drover IPVSADM_PROGRAM=$files/ipvsadm
-  GOARCH=$ARCH go build -trimpath -ldflags=-s "${without_inlining[@]}" -o "$files/" ./cmd/...
+  GOARCH=$ARCH go build -trimpath -ldflags=-s -o "$files/" ./cmd/...
   ln -s "$PWD/deploy/scripts" "$files/scripts"
   for package in drover drover-ipvsadm; do
     if [ -e "$out/${package}_done" ]; then continue; fi
