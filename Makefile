@@ -100,7 +100,7 @@ gotest := go test -vet=off -count=1 -timeout=40m
 # test/suite/slices.go lists what these targets run. The tests take the program from DROVER, so that it is linked once.
 suite = DROVER=$(CURDIR)/bin/drover JUDGES=$(CURDIR)/bin/tools/judges exec bin/tools/suite $(if $(SEED),-seed=$(SEED)) $(if $(RESUME),-resume)
 
-.PHONY: test test-all soak slices ci suite
+.PHONY: test test-all soak slices record-times ci suite
 test: root setup-test build suite ## run the everyday tests, with real packets (root)
 	@$(suite) test
 
@@ -118,6 +118,9 @@ soak-%: root suite ## run one of them, or a group; SEED=N repeats a run (root)
 
 slices: suite ## list the slices; with SLICES=NAME also their commands
 	@$(suite) list $(SLICES)
+
+record-times: suite ## write the times of the slices that have passed here into test/suite/times.txt
+	@$(suite) record
 
 ci: root suite
 	@$(suite) -spent=$(or $(SPENT),0s) ci

@@ -7,6 +7,7 @@ export PATH="$PATH:/usr/sbin:/sbin"
 
 kernel=${1:?want a kernel: 5.10 or 6.1}
 shift
+timeout=${DROVER_KERNEL_TIMEOUT:-930} # seconds
 share=$(mktemp -d)
 trap 'rm -rf "$share"' EXIT
 CGO_ENABLED=0 go build -trimpath -ldflags=-w -o "$share/drover" ./cmd/drover
@@ -14,8 +15,8 @@ CGO_ENABLED=0 go test -c -trimpath -vet=off -tags kernel61 -o "$share/doctor.tes
 cat >"$share/guest.sh" <<'END'
 #!/bin/sh
 cp /host/drover /host/doctor.test /usr/bin/
-exec doctor.test -test.v -test.timeout=900s "$@"
+exec doctor.test -test.v "$@"
 END
 echo "drover doctor on Linux $kernel"
 test/machine/run.sh --kernel "$kernel" --share-ro "$share" --with "$(command -v keepalived)" --with "$(command -v nft)" \
-  --timeout 930 "$share/guest.sh" "$@"
+  --timeout "$timeout" "$share/guest.sh" -test.timeout="$((timeout - 30))s" "$@"

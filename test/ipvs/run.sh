@@ -7,6 +7,7 @@ export PATH="$PATH:/usr/sbin:/sbin"
 
 kernel=${1:?want a kernel: 5.10 or 6.1}
 shift
+timeout=${DROVER_KERNEL_TIMEOUT:-1530} # seconds
 share=$(mktemp -d)
 trap 'rm -rf "$share"' EXIT
 CGO_ENABLED=0 go build -trimpath -ldflags=-w -o "$share/drover" ./cmd/drover
@@ -14,8 +15,8 @@ CGO_ENABLED=0 go test -c -trimpath -vet=off -tags "kernel61,${TAGS:-}" -o "$shar
 cat >"$share/guest.sh" <<'END'
 #!/bin/sh
 cp /host/drover /host/ipvs.test /usr/bin/
-exec ipvs.test -test.v -test.timeout=1500s "$@"
+exec ipvs.test -test.v "$@"
 END
 echo "Drover on ip_vs on Linux $kernel"
 test/machine/run.sh --kernel "$kernel" --share-ro "$share" --with "$(command -v keepalived)" --with "$(command -v nft)" \
-  --mem 1536 --timeout 1530 "$share/guest.sh" "$@"
+  --mem 1536 --timeout "$timeout" "$share/guest.sh" -test.timeout="$((timeout - 30))s" "$@"

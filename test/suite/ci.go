@@ -9,11 +9,12 @@ import (
 	"time"
 )
 
-// CI has 50 minutes. It starts a rotating slice only if that usually ends by ciTarget, and stops it at ciDeadline. The time
-// between is for a slice that first has to install or compile something.
+// CI has 50 minutes. It starts a rotating slice only if its measured time ends by ciTarget, and stops it at
+// ciDeadline. The time between is for a slice that first has to install or compile something.
 const (
 	ciTarget   = 36 * time.Minute
 	ciDeadline = 47 * time.Minute
+	ciSetup    = 7 * time.Minute // what a slice's timeout allows for that
 )
 
 func (r *runner) ci(ctx context.Context, begin time.Time) error {
@@ -21,8 +22,12 @@ func (r *runner) ci(ctx context.Context, begin time.Time) error {
 	if err != nil {
 		return err
 	}
-	results, leftOut := runCI(ctx, plan, h, begin, r.run)
+	results, leftOut := runCI(ctx, plan, r.times, h, begin, r.run)
 	err = r.report(results)
+	for _, res := range results {
+		err = errors.Join(err, r.store(res))
+	}
+
 	var touched, others []string
 	for _, s := range leftOut {
 		if h.age(s) < len(h.changes) {
@@ -39,23 +44,46 @@ func (r *runner) ci(ctx context.Context, begin time.Time) error {
 
 // runCI runs all that is required. If that passes, it runs the rotating slices that fit into the time.
 func runCI(
-	ctx context.Context, all []slice, h history, begin time.Time, run func(context.Context, slice, time.Duration) result,
+	ctx context.Context, all []slice, measured times, h history, begin time.Time, run func(context.Context, slice) result,
 ) (results []result, leftOut []slice) {
 	for _, s := range inTiers(all, check, required) {
-		results = append(results, run(ctx, s, sliceTimeout))
+		results = append(results, run(ctx, s))
 	}
 	red := slices.ContainsFunc(results, func(res result) bool { return res.Outcome != passed })
+
 	ctx, cancel := context.WithDeadline(ctx, begin.Add(ciDeadline))
 	defer cancel()
-	for _, s := range h.order(inTiers(all, rotating)) {
-		if red || ctx.Err() != nil || time.Since(begin)+s.usual() > ciTarget {
+
+	for i, s := range h.order(inTiers(all, rotating)) {
+		// A slice without a time counts as short: it starts, and the deadline bounds it.
+		took, isMeasured := measured.of(s)
+
+		// Only the first slice may plan to end after the target. A long slice would otherwise never get its turn.
+		endBy := ciTarget
+		if i == 0 {
+			endBy = ciDeadline
+		}
+
+		elapsed := time.Since(begin)
+		fits := elapsed <= ciTarget && elapsed+took <= endBy
+		if red || ctx.Err() != nil || !fits {
 			leftOut = append(leftOut, s)
-		} else if res := run(ctx, s, 3*s.usual()+7*time.Minute); res.Outcome == stopped {
+			continue
+		}
+
+		// A slice that hangs should fail before the deadline merely stops it.
+		if isMeasured {
+			s.timeout = min(s.timeout, 3*took+ciSetup)
+		}
+
+		res := run(ctx, s)
+		if res.Outcome == stopped {
 			leftOut = append(leftOut, s)
 		} else {
 			results = append(results, res)
 		}
 	}
+
 	return results, leftOut
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"testing"
 	"testing/synctest"
@@ -11,18 +12,24 @@ import (
 
 func TestCI(t *testing.T) {
 	all := []slice{
-		{name: "test", tier: check, seconds: 600},
-		{name: "released", tier: required, seconds: 300},
-		{name: "a", tier: rotating, seconds: 600, paths: "internal/a/"},
-		{name: "b", tier: rotating, seconds: 600, commands: run("go test ./test/b/...")},
-		{name: "c", tier: rotating, seconds: 600, paths: "README.md"},
-		{name: "short", tier: rotating, seconds: 30},
-		{name: "search", tier: soakOnly, seconds: 1, paths: "README.md"},
+		{name: "test", tier: check},
+		{name: "released", tier: required},
+		{name: "a", tier: rotating, paths: "internal/a/"},
+		{name: "b", tier: rotating, commands: run("go test ./test/b/...")},
+		{name: "c", tier: rotating, paths: "README.md"},
+		{name: "short", tier: rotating},
+		{name: "search", tier: soakOnly, paths: "README.md"},
 	}
+	for i := range all {
+		all[i].timeout = time.Hour
+	}
+
 	for _, row := range []struct {
 		name         string
 		history      history
 		fails, slow  string
+		unmeasured   string
+		aTakes       time.Duration
 		ran, leftOut string
 	}{
 		{name: "nothing touched", ran: "test released a b short", leftOut: "c"},
@@ -35,24 +42,45 @@ func TestCI(t *testing.T) {
 		{name: "another slice fails", fails: "a", ran: "test released a b short", leftOut: "c"},
 		{name: "a required slice is never stopped", slow: "test", ran: "test released", leftOut: "a b c short"},
 		{name: "the deadline stops a slice", slow: "b", ran: "test released a", leftOut: "b c short"},
+		{
+			name: "a short slice that hangs fails", history: history{commits: 3}, slow: "short",
+			ran: "test released short a", leftOut: "b c",
+		},
+		{name: "a slice without a time starts", unmeasured: "c", ran: "test released a b c", leftOut: "short"},
+		{name: "but not after the target", slow: "test", unmeasured: "a", ran: "test released", leftOut: "a b c short"},
+		{name: "a long slice in its turn", aTakes: 25 * time.Minute, ran: "test released a", leftOut: "b c short"},
+		{name: "too long for the deadline", aTakes: 33 * time.Minute, ran: "test released b c short", leftOut: "a"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				results, leftOut := runCI(t.Context(), all, row.history, time.Now(), func(ctx context.Context, s slice, _ time.Duration) result {
-					switch s.name {
-					case row.fails:
-						time.Sleep(s.usual())
-						return result{Name: s.name, Outcome: failed}
-					case row.slow:
-						s.seconds = 50 * 60
+				took := map[string]time.Duration{
+					"test": 10 * time.Minute, "released": 5 * time.Minute, "short": 30 * time.Second,
+					"a": cmp.Or(row.aTakes, 10*time.Minute), "b": 10 * time.Minute, "c": 10 * time.Minute,
+				}
+				measured := times{}
+				for _, s := range all {
+					if s.name != row.unmeasured {
+						measured[workload{s.name, s.digest()}] = took[s.name]
 					}
+				}
+				took[row.slow] = 50 * time.Minute
+
+				mock := func(ctx context.Context, s slice) result {
 					select {
 					case <-ctx.Done():
 						return result{Name: s.name, Outcome: stopped}
-					case <-time.After(s.usual()):
-						return result{Name: s.name, Outcome: passed}
+					case <-time.After(s.timeout):
+						return result{Name: s.name, Outcome: failed}
+					case <-time.After(took[s.name]):
 					}
-				})
+
+					if s.name == row.fails {
+						return result{Name: s.name, Outcome: failed}
+					}
+					return result{Name: s.name, Outcome: passed}
+				}
+				results, leftOut := runCI(t.Context(), all, measured, row.history, time.Now(), mock)
+
 				var ran []slice
 				for _, res := range results {
 					if res.Outcome != stopped {

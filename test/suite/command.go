@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"path"
 	"regexp"
 	"slices"
@@ -80,7 +81,7 @@ func (c command) argv(seed uint64, timeout time.Duration) []string {
 		return strconv.FormatUint(seed+offset, 10)
 	})
 	if script := machineScript.FindStringSubmatch(text); script != nil {
-		text = "go tool test2json -p " + script[1] + " " + text
+		text = fmt.Sprintf("env DROVER_KERNEL_TIMEOUT=%.0f go tool test2json -p %s %s", timeout.Seconds(), script[1], text)
 	} else if len(c.packages()) > 0 {
 		text = strings.Replace(text, " ./", " -json -vet=off -count=1 -timeout="+timeout.String()+" ./", 1)
 	}

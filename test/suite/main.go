@@ -4,7 +4,8 @@
 //	suite ci              what must pass, and then other slices while time is left
 //	suite slow [NAME...]  the slices that CI chooses from, with its seed
 //	suite soak [NAME...]  all slices but the everyday ones, with a fresh seed
-//	suite list [NAME...]  their usual times and commands
+//	suite list [NAME...]  their measured times, timeouts and commands
+//	suite record          write the times of the slices that have passed here into times.txt
 //
 // A NAME is a slice, such as lamp-wordpress, or a group, such as lamp.
 package main
@@ -18,12 +19,18 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"syscall"
 	"time"
 )
 
 // fixedSeed makes a result depend on the code alone.
 const fixedSeed = 748415967
+
+const (
+	resultsFolder = "bin/results" // has a folder for each mode
+	timesFile     = "test/suite/times.txt"
+)
 
 var (
 	seed   = flag.Uint64("seed", 0, "the seed of all slices")
@@ -43,7 +50,7 @@ func main() {
 }
 
 func dispatch(ctx context.Context, args []string) error {
-	errUsage := errors.New("expected test, ci, slow, soak or list")
+	errUsage := errors.New("expected test, ci, slow, soak, list or record")
 	if len(args) == 0 {
 		return errUsage
 	}
@@ -52,7 +59,21 @@ func dispatch(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	r := &runner{out: os.Stdout, folder: "bin/results/" + mode, tests: tests, seed: cmp.Or(*seed, fixedSeed), commit: describeHead()}
+
+	measured, err := readTimes(timesFile)
+	if err != nil {
+		return err
+	}
+
+	r := &runner{
+		out:    os.Stdout,
+		folder: filepath.Join(resultsFolder, mode),
+		tests:  tests,
+		times:  measured,
+		seed:   cmp.Or(*seed, fixedSeed),
+		commit: describeHead(),
+	}
+
 	var chosen []slice
 	switch mode {
 	case "test":
@@ -65,9 +86,11 @@ func dispatch(ctx context.Context, args []string) error {
 		chosen, err = choose(plan, names, required, rotating, soakOnly)
 	case "list":
 		if chosen, err = choose(plan, names, required, rotating, soakOnly); err == nil {
-			list(r.out, chosen, len(names) > 0)
+			list(r.out, chosen, measured, len(names) > 0)
 		}
 		return err
+	case "record":
+		return record(timesFile, resultsFolder, plan)
 	case "ci":
 		return r.ci(ctx, time.Now().Add(-*spent))
 	default:

@@ -79,19 +79,31 @@ func (f failure) excerpt(n int) []string {
 	return f.lines[first:min(first+n, len(f.lines))]
 }
 
-func list(w io.Writer, all []slice, withCommands bool) {
+func list(w io.Writer, all []slice, measured times, withCommands bool) {
 	inCI := map[tier]string{required: "always", rotating: "if touched, or in turn", soakOnly: "never"}
-	const row = "%-22s %7s  %s\n"
-	fmt.Fprintf(w, row, "slice", "time", "in CI")
+	const row = "%-22s %8s %8s  %s\n"
+	fmt.Fprintf(w, row, "slice", "measured", "timeout", "in CI")
+
 	var total time.Duration
+	var unmeasured int
 	for _, s := range all {
-		total += s.usual()
-		fmt.Fprintf(w, row, s.name, minutes(s.usual()), inCI[s.tier])
+		took, ok := measured.of(s)
+		total += took
+		if !ok {
+			unmeasured++
+		}
+
+		fmt.Fprintf(w, row, s.name, measured.text(s), minutes(s.timeout), inCI[s.tier])
 		for i := 0; withCommands && i < len(s.commands); i++ {
 			fmt.Fprintln(w, "   ", s.commands[i])
 		}
 	}
-	fmt.Fprintf(w, "%-22s %7s\n", "total", minutes(total))
+
+	fmt.Fprintf(w, "%-22s %8s", "total", minutes(total))
+	if unmeasured > 0 {
+		fmt.Fprintf(w, ", and %d not measured", unmeasured)
+	}
+	fmt.Fprintln(w)
 }
 
 // printNames prints a heading and names in 80 columns, unless there are none.

@@ -17,10 +17,12 @@ const (
 	notRun     outcome = "not run"
 )
 
-// A result says how a slice went. The exported fields are stored, so that a soak can resume.
+// A result says how a slice went. The exported fields are stored, for a soak that resumes and for the times.
 type result struct {
 	Name    string
 	Commit  string
+	Digest  string // of the slice's commands
+	Began   time.Time
 	Seed    uint64 // 0 if the slice takes none
 	Took    time.Duration
 	Outcome outcome

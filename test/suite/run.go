@@ -16,19 +16,15 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 )
 
-const (
-	maxSlice = 15 * time.Minute // the longest usual time of a slice
-	// sliceTimeout allows for a machine that is three times slower.
-	sliceTimeout = 3 * maxSlice
-	// grace is how long a command may take to clean up after an interrupt.
-	grace = 20 * time.Second
-)
+// grace is how long a command may take to clean up after an interrupt.
+const grace = 20 * time.Second
 
 // A runner runs slices, and keeps their logs and results in a folder.
 type runner struct {
 	out        io.Writer
 	folder     string
 	tests      []test
+	times      times
 	seed       uint64
 	commit     string
 	allowSkips bool
@@ -47,7 +43,7 @@ func (r *runner) runAll(ctx context.Context, all []slice, resume bool) ([]result
 	}
 	for i, s := range all {
 		if results[i].Outcome == notRun && ctx.Err() == nil {
-			results[i] = r.run(ctx, s, sliceTimeout)
+			results[i] = r.run(ctx, s)
 			if err := r.store(results[i]); err != nil {
 				return results, err
 			}
@@ -56,17 +52,20 @@ func (r *runner) runAll(ctx context.Context, all []slice, resume bool) ([]result
 	return results, nil
 }
 
-// run runs a slice. It fails after the timeout. If ctx ends first, it counts as stopped, unless a test has failed.
-func (r *runner) run(ctx context.Context, s slice, timeout time.Duration) result {
-	begin, res := time.Now(), result{Name: s.name, Commit: r.commit}
+// run runs a slice. It fails after its timeout. If ctx ends first, it counts as stopped, unless a test has failed.
+func (r *runner) run(ctx context.Context, s slice) result {
+	res := result{Name: s.name, Commit: r.commit, Digest: s.digest(), Began: time.Now()}
 	if s.seeded() {
 		res.Seed = r.seed
 	}
-	fmt.Fprintf(r.out, "== %s (usually %s)\n", s.name, minutes(s.usual()))
-	if err := r.runCommands(ctx, s, timeout, &res); err != nil {
+
+	fmt.Fprintf(r.out, "== %s (measured %s, timeout %s)\n", s.name, r.times.text(s), minutes(s.timeout))
+	if err := r.runCommands(ctx, s, &res); err != nil {
 		res.failures = append(res.failures, failure{name: err.Error()})
 	}
-	switch res.Took = time.Since(begin); {
+	res.Took = time.Since(res.Began)
+
+	switch {
 	case len(res.failures) > 0:
 		res.Outcome = failed
 	case ctx.Err() != nil:
@@ -80,7 +79,9 @@ func (r *runner) run(ctx context.Context, s slice, timeout time.Duration) result
 	return res
 }
 
-func (r *runner) runCommands(ctx context.Context, s slice, timeout time.Duration, res *result) error {
+func (r *runner) runCommands(ctx context.Context, s slice, res *result) error {
+	deadline := res.Began.Add(s.timeout)
+
 	if err := os.MkdirAll(r.folder, 0o755); err != nil {
 		return err
 	}
@@ -93,7 +94,7 @@ func (r *runner) runCommands(ctx context.Context, s slice, timeout time.Duration
 		s.prepare = append(run(command("make -s "+s.needs)), s.prepare...)
 	}
 	for _, c := range s.prepare {
-		if res.add(r.execute(ctx, c, timeout, log)); len(res.failures) > 0 {
+		if res.add(r.execute(ctx, c, deadline, log)); len(res.failures) > 0 {
 			return nil
 		}
 	}
@@ -102,7 +103,7 @@ func (r *runner) runCommands(ctx context.Context, s slice, timeout time.Duration
 	group.SetLimit(max(s.atOnce, 1))
 	for _, c := range s.commands {
 		group.Go(func() error {
-			t := r.execute(ctx, c, timeout, log)
+			t := r.execute(ctx, c, deadline, log)
 			mu.Lock()
 			defer mu.Unlock()
 			res.add(t)
@@ -113,7 +114,8 @@ func (r *runner) runCommands(ctx context.Context, s slice, timeout time.Duration
 }
 
 // execute runs a command. A test that it selects and that never ends counts as skipped.
-func (r *runner) execute(ctx context.Context, c command, timeout time.Duration, log io.Writer) *tally {
+func (r *runner) execute(ctx context.Context, c command, deadline time.Time, log io.Writer) *tally {
+	timeout := max(time.Until(deadline), time.Millisecond)          // go test takes 0 as no timeout
 	limited, cancel := context.WithTimeout(ctx, timeout+timeout/10) // go test's own timeout says more
 	defer cancel()
 	output, input := io.Pipe()

@@ -26,10 +26,10 @@ func TestReport(t *testing.T) {
 	var out bytes.Buffer
 	r := &runner{out: &out, folder: t.TempDir(), tests: tests}
 	results, err := r.runAll(t.Context(), []slice{
-		{name: "red", commands: run("go test -skip=Skips ./...")},
-		{name: "skips", commands: run("go test -run=Skips ./sample")},
-		{name: "silent", commands: run("go test -run=Good ./sample -none")},
-		{name: "green", commands: run("go test -run=Good ./sample")},
+		{name: "red", timeout: time.Hour, commands: run("go test -skip=Skips ./...")},
+		{name: "skips", timeout: time.Hour, commands: run("go test -run=Skips ./sample")},
+		{name: "silent", timeout: time.Hour, commands: run("go test -run=Good ./sample -none")},
+		{name: "green", timeout: time.Hour, commands: run("go test -run=Good ./sample")},
 	}, false)
 	must.NoError(t, err)
 	equal(t, "outcomes", []outcome{failed, incomplete, incomplete, passed}, outcomes(results))
@@ -63,7 +63,10 @@ func TestExcerptShowsTheFirstError(t *testing.T) {
 
 func TestResume(t *testing.T) {
 	t.Chdir(t.TempDir())
-	all := []slice{{name: "first", commands: run("rmdir later")}, {name: "second", commands: run("mkdir $SEED+10")}}
+	all := []slice{
+		{name: "first", timeout: time.Hour, commands: run("rmdir later")},
+		{name: "second", timeout: time.Hour, commands: run("mkdir $SEED+10")},
+	}
 	var out bytes.Buffer
 	r := &runner{out: &out, folder: "results", seed: 7, commit: "old"}
 	results, err := r.runAll(t.Context(), all, true)
@@ -96,9 +99,11 @@ total                               12:06
 
 func TestHangingCommand(t *testing.T) {
 	r := &runner{out: &bytes.Buffer{}, folder: t.TempDir()}
-	s := slice{name: "hangs", commands: run("sleep 600")}
-	equal(t, "after its timeout", failed, r.run(t.Context(), s, 50*time.Millisecond).Outcome)
+	s := slice{name: "hangs", timeout: 50 * time.Millisecond, commands: run("sleep 600")}
+	equal(t, "after its timeout", failed, r.run(t.Context(), s).Outcome)
+
+	s.timeout = time.Hour
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	equal(t, "at CI's deadline", stopped, r.run(ctx, s, time.Hour).Outcome)
+	equal(t, "at CI's deadline", stopped, r.run(ctx, s).Outcome)
 }

@@ -22,15 +22,13 @@ const (
 type slice struct {
 	name     string
 	tier     tier
-	seconds  int       // its usual time on two cores, once all is installed and compiled
-	needs    string    // make targets to make first
-	paths    string    // prefixes of the files that it tests, besides its own packages
-	atOnce   int       // how many commands run at a time; 0 means one
-	prepare  []command // these run first, in turn; a failure ends the slice
+	timeout  time.Duration // for all of it, needs included, on a machine that is three times slower
+	needs    string        // make targets to make first
+	paths    string        // prefixes of the files that it tests, besides its own packages
+	atOnce   int           // how many commands run at a time; 0 means one
+	prepare  []command     // these run first, in turn; a failure ends the slice
 	commands []command
 }
-
-func (s slice) usual() time.Duration { return time.Duration(s.seconds) * time.Second }
 
 // hasName reports whether name is that of the slice or of its group.
 func (s slice) hasName(name string) bool { return strings.HasPrefix(s.name+"-", name+"-") }

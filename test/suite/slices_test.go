@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -47,26 +46,6 @@ func TestEveryTestRuns(t *testing.T) {
 		if !runs[test.String()] && (!isTool || test.builtWith()) {
 			t.Errorf("nothing runs %s: add it to a slice in slices.go", test)
 		}
-	}
-}
-
-func TestBudgets(t *testing.T) {
-	total := func(tiers ...tier) (sum time.Duration) {
-		for _, s := range inTiers(plan, tiers...) {
-			sum += s.usual()
-		}
-		return sum
-	}
-	for _, s := range plan {
-		if s.usual() <= 0 || s.usual() >= maxSlice {
-			t.Errorf("%s takes %v, want less than %v", s.name, s.usual(), maxSlice)
-		}
-	}
-	if took := total(everyday); took > 6*time.Minute {
-		t.Errorf("make test takes %v, want at most 6 minutes", took)
-	}
-	if took := total(required, rotating, soakOnly); took > 5*time.Hour {
-		t.Errorf("the soak takes %v, want at most 5 hours", took)
 	}
 }
 
