@@ -93,6 +93,7 @@ func (v *view) readConn(c *directorConn, index uint32) (entry connCopy, live boo
 			entry.binding = *v.bindings.at(index)
 		}
 		entry.splice = v.spliceOf(index, before)
+		finishReads()
 		if atomic.LoadUint64(&c.State) == before {
 			entry.State = before
 			return entry, true

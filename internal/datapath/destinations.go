@@ -124,7 +124,9 @@ func configure(row *directorDest, d lvs.Destination) {
 func rowIn(d *directorDest, block uint32) (row directorDest, zeroed bool) {
 	if atomic.LoadUint32(&d.Next.Block) == block {
 		// If the commit ends during the copy, d has its settings, and d.Next may have those of the next commit.
-		if row = *d; atomic.LoadUint32(&d.Next.Block) == block {
+		row = *d
+		finishReads()
+		if atomic.LoadUint32(&d.Next.Block) == block {
 			applyNext(&row)
 			return row, row.Next.Zero != 0
 		}

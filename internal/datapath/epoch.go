@@ -61,6 +61,7 @@ func (t *Table) lookUp(key directorServiceKey) (s directorService, found bool, e
 		if !errors.Is(err, ebpf.ErrKeyNotExist) {
 			return s, false, fmt.Errorf("look up service %s: %w", keyFrom(key), err)
 		}
+		finishReads()
 		if t.epoch() == epoch {
 			return s, false, nil
 		}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/asm"
+
+	"github.com/drover-lvs/drover/internal/datapath/loader"
 )
 
 // stateFormat must be incremented when the maps' contents change meaning in a way that their types do not show, such as
@@ -138,6 +140,7 @@ func (f folder) runsThisVersion(spec *ebpf.CollectionSpec) (bool, error) {
 // hasTag reports whether the kernel would compute this program tag for the instructions.
 func hasTag(instructions asm.Instructions, tag string) (bool, error) {
 	resolved := slices.Clone(instructions)
+	loader.AdaptFences(resolved)
 	// Marshalling resolves the offsets of function calls, as loading does.
 	if err := resolved.Marshal(io.Discard, binary.LittleEndian); err != nil {
 		return false, err

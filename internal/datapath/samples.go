@@ -23,7 +23,9 @@ func (t *Table) Samples() ([]lvs.Sample, error) {
 		if index == 0 {
 			continue
 		}
-		if row := rows.elements[i]; atomic.LoadUint32(&rows.elements[i].Index) == index { // or else another connection has got the row
+		row := rows.elements[i]
+		finishReads()
+		if atomic.LoadUint32(&rows.elements[i].Index) == index { // or else another connection has got the row
 			found = append(found, clock.sample(&row))
 		}
 	}

@@ -15,6 +15,7 @@ func (t *Table) Services() ([]lvs.ServiceState, error) {
 	for {
 		epoch := t.epoch()
 		states, err := t.servicesOf(epoch)
+		finishReads()
 		if err != nil || t.epoch() == epoch {
 			return states, err
 		}

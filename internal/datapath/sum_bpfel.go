@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x5e43016e
+	directorCRC = 0x27d73108
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xcff25d2d232c41a7
+	directorSum = 0x22e2a60dd12bb64a
 )

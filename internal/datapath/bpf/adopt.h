@@ -57,7 +57,7 @@ __noinline int adopt_binding(__u32 index, __u64 state)
 
 	if (holder == index || !other)
 		return holder == index;
-	word = READ(other->state);
+	word = READ_ACQUIRE(other->state);
 	if (!is_fullnat(word) || is_closed(state) || !(word & STATE_FLAG_ADOPTED || is_closed(word)))
 		return 0;
 	expire_if(holder, word);

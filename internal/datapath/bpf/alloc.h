@@ -78,7 +78,7 @@ __noinline int evict(__u32 index, __u32 now)
 
 	if (!c || !own)
 		return 0;
-	state = READ(c->state);
+	state = READ_ACQUIRE(c->state);
 	if (!overdue(c, state, now) || tag_of(index) == TAG_INHERITED || !end_entry(index, state, freed(state)))
 		return 0;
 	__sync_fetch_and_add(&own->evicted, 1);
@@ -183,6 +183,6 @@ __noinline int end_half_open(__u64 hash, __u32 now)
 	c = conn_at(oldest);
 	if (!c)
 		return 0;
-	state = READ(c->state);
+	state = READ_ACQUIRE(c->state);
 	return is_expendable(c, state) && expire_if(oldest, state);
 }

@@ -85,6 +85,7 @@ static __always_inline __u64 link_template(const struct scratch *s, __u32 index)
 	if (!s->controller.index || !t || !owner)
 		return 0;
 	__sync_fetch_and_add(&t->hop, 1);
+	FENCE(index); /* an add without a result orders nothing on arm64 */
 	state = READ(t->state);
 	if (STATE_LIFE(state) != LIFE_LIVE ||
 	    STATE_GENERATION(state) != s->controller.generation) {

@@ -18,7 +18,7 @@ __noinline int pin(__u32 index, __u64 found)
 		return 0;
 #pragma nounroll
 	for (int try = 0; try < SET_TRIES; try++) {
-		bool recent = READ(c->seen) == now_ms();
+		bool recent = READ_ACQUIRE(c->seen) == now_ms();
 		__u64 state = READ(c->state);
 
 		if (!in_use(state) || STATE_GENERATION(state ^ found))
@@ -30,11 +30,10 @@ __noinline int pin(__u32 index, __u64 found)
 	return 1;
 }
 
-/* matches compares the packet with the key of an entry whose state has been read. The state is written after the key,
- * so the key of an entry in use is whole. */
+/* matches compares the packet with the key of an entry whose state has been read with READ_ACQUIRE. The state is written
+ * after the key, so the key of an entry in use is whole. */
 static __always_inline bool matches(const struct conn *c, __u64 state, const struct packet *p, bool reply)
 {
-	barrier();
 	return reply ? has_replies(c, state) && is_reverse(c, p) : is_forward(c, p);
 }
 
@@ -46,10 +45,9 @@ __noinline int belongs(const struct packet *p, __u32 slot)
 
 	if (!c || !p)
 		return 0;
-	state = READ(c->state);
+	state = READ_ACQUIRE(c->state);
 	if (!in_use(state))
 		return 0;
-	barrier();
 	if (is_fullnat(state) && slot & SLOT_REVERSE ? !is_bound_reply(c, SLOT_INDEX(slot), state, p) :
 						       !matches(c, state, p, slot & SLOT_REVERSE))
 		return 0;
@@ -116,7 +114,7 @@ static __always_inline struct conn *find(const struct packet *p, __u32 *slot)
 /* is_plain_match reports whether the packet belongs to an entry that needs no pin, and has not been superseded. */
 static __always_inline bool is_plain_match(const struct conn *c, const struct packet *p, bool reply)
 {
-	__u64 state = READ(c->state);
+	__u64 state = READ_ACQUIRE(c->state);
 
 	return STATE_LIFE(state) == LIFE_LIVE && !is_closed(state) && !(state & STATE_FLAG_SUPERSEDED) &&
 	       matches(c, state, p, reply);

@@ -175,7 +175,7 @@ static __noinline __s64 refresh(struct context *ctx, struct dest *d, __u32 now)
 	r = look_up(ctx, &d->addr, now, &way);
 	if (r == HOP_NO_ROUTE || is_gone(way.question, now))
 		way.word = 0;
-	WRITE(h->word, way.word);
+	WRITE_RELEASE(h->word, way.word); /* after the row of its device */
 	WRITE(h->via, way.via);
 	if (way.mtu)
 		WRITE(h->mtu, way.mtu > 0xffff ? 0xffff : way.mtu);
@@ -232,7 +232,7 @@ static __noinline __s64 refresh_client(struct context *ctx, struct conn *c, __u3
 		return -HOP_NO_ROUTE;
 	if (r != HOP_FOUND)
 		return kept & ~HOP_GUESS ?: -(__u64)HOP_NO_NEIGHBOUR;
-	WRITE(c->hop, way.word);
+	WRITE_RELEASE(c->hop, way.word); /* after the row of its device */
 	WRITE(c->hop_age, (__u16)((now >> 6) - (way.resolving ? HOP_REFRESH / 64 : 0)));
 	return way.question ?: way.word;
 }

@@ -27,8 +27,7 @@ __noinline int loses_to(const struct packet *p, __u32 rival, int rival_ranks_fir
 
 	if (!c || !p)
 		return 0;
-	state = READ(c->state);
-	barrier();
+	state = READ_ACQUIRE(c->state);
 	if (!in_use(state) || !is_forward(c, p))
 		return 0;
 	if (STATE_LIFE(state) == LIFE_LIVE || rival_ranks_first)
@@ -173,8 +172,7 @@ static __always_inline enum inserted insert_uncounted(const struct packet *p, __
 {
 	__u64 set;
 
-	barrier();
-	WRITE(c->state, state);
+	WRITE_RELEASE(c->state, state);
 	set = publish_tag(hash, index, false);
 	if (set && !SPILLS(set) && confirm(c, state, c->dest))
 		return INSERTED;
@@ -209,8 +207,7 @@ static __always_inline void unclaim(struct conn *c, __u32 index, __u64 state)
  * the entry, which no lookup can have found, and returns false. The caller counts it at its server. */
 static __always_inline bool insert_alone(__u64 hash, struct conn *c, __u32 index, __u64 state)
 {
-	barrier();
-	WRITE(c->state, state);
+	WRITE_RELEASE(c->state, state);
 	if (unlikely(!publish_tag(hash, index, true))) {
 		if (is_fullnat(state))
 			unbind(index, state);

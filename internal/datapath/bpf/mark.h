@@ -70,7 +70,7 @@ __noinline int apply_rule(const struct packet *p, struct marking *m)
 static __always_inline void mark_packet(const struct packet *p, struct marking *m)
 {
 	struct control *k = control();
-	__u32 list = k ? READ(k->marks) : 0;
+	__u32 list = k ? READ_ACQUIRE(k->marks) : 0;
 	__u32 first = list >> 31 ? MAX_MARK_RULES : 0;
 	__u32 count = list & 0x7fffffff;
 

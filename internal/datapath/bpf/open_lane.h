@@ -73,7 +73,7 @@ __noinline int open_lane(struct context *ctx, struct lane *l, __u64 state, __u8 
 	if (!l || !d || !k || frame + ETH_HLEN > (void *)(long)ctx->data_end)
 		return 0;
 	stamp = lane_stamp(k); /* read first, so a transaction that ends meanwhile invalidates the lane */
-	barrier();
+	FENCE(stamp);
 	hop = READ(d->hop.word);
 	if (!is_usual(state, protocol, d, k) || !hop || is_question(hop) || is_due(READ(d->hop.refresh), READ(k->now)))
 		return 0;

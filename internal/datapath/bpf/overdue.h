@@ -42,6 +42,7 @@ static __always_inline struct overdue *the_overdue(void)
 static __always_inline void add_overdue(struct overdue *o, __u32 index)
 {
 	o->index[o->added % OVERDUE] = index;
+	FENCE(index);
 	__sync_fetch_and_add(&o->added, 1);
 }
 
@@ -51,7 +52,7 @@ static __always_inline void note_overdue(__u32 index, __u64 state, __u32 now)
 	struct splice *x = splicing && is_half_open(state) ? splice_of(index, state) : NULL;
 	struct overdue *o;
 
-	if (!x || READ(x->step) != STEP_PENDING || is_before(now, x->due))
+	if (!x || step_of(x) != STEP_PENDING || is_before(now, x->due))
 		return;
 	o = the_overdue();
 	if (!o || o->added - READ(o->taken) >= OVERDUE)
@@ -93,7 +94,7 @@ static __always_inline int use_lent(struct __sk_buff *skb)
 	struct scratch *s = scratch();
 	__u32 taken = o ? READ(o->taken) : 0;
 
-	if (!o || !s || taken == READ(o->added))
+	if (!o || !s || taken == READ_ACQUIRE(o->added))
 		return TC_ACT_SHOT;
 	s->slot = READ(o->index[taken % OVERDUE]);
 	if (__sync_val_compare_and_swap(&o->taken, taken, taken + 1) != taken)

@@ -10,6 +10,7 @@
 #include <linux/udp.h>
 
 #include "hook.h"
+#include "order.h"
 #include "types.h"
 
 /* Neighbouring fields, read as one: a pair of ports, or protocol and family. */
@@ -17,9 +18,6 @@ typedef __u32 __attribute__((may_alias)) pair32;
 typedef __u16 __attribute__((may_alias)) pair16;
 #define PORTS(x, first) (*(const pair32 *)&(x)->first)
 #define KIND(x) (*(const pair16 *)&(x)->protocol)
-
-#define READ(x) (*(volatile typeof(x) *)&(x))
-#define WRITE(x, v) (*(volatile typeof(x) *)&(x) = (v))
 
 #define likely(x) __builtin_expect(!!(x), 1)
 #define unlikely(x) __builtin_expect(!!(x), 0)

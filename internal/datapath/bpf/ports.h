@@ -114,7 +114,7 @@ __noinline int unbind(__u32 index, __u64 state)
 static __always_inline int end_closed(__u32 index, __u32 now, __u32 quiet)
 {
 	struct conn *c = conn_at(index);
-	__u64 state = c ? READ(c->state) : 0;
+	__u64 state = c ? READ_ACQUIRE(c->state) : 0;
 
 	return c && overdue(c, state, now) > quiet && expire_if(index, state);
 }

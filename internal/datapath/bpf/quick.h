@@ -100,7 +100,7 @@ static __always_inline int quick_as(struct context *ctx, struct plain f, void *e
 	prefetch_binding(f, k);
 	c = conn_of_client(f, SOURCE, &index, k);
 	if (c) {
-		__u64 state = READ(c->state);
+		__u64 state = READ_ACQUIRE(c->state);
 
 		if (is_request(f, c))
 			return quick_to_server(ctx, f, c, index, state, k);

@@ -17,7 +17,7 @@ static __always_inline bool is_ordinary(const struct conn *c, __u64 state, __u32
  * check. */
 static __always_inline bool stays_ours(const struct conn *c, __u32 index, __u64 state, __u32 now)
 {
-	return !is_closed(state) || (READ(c->seen) == now && READ(c->state) == state) || pin(index, state);
+	return !is_closed(state) || (READ_ACQUIRE(c->seen) == now && READ(c->state) == state) || pin(index, state);
 }
 
 /* observe_inline is observe without a call, unless another CPU changes the state at the same time. */
@@ -97,7 +97,7 @@ static __always_inline int change_as(struct context *ctx, struct plain f)
 		return FULL_PATH;
 	c = conn_of_client(f, SOURCE, &index, k);
 	if (c) {
-		__u64 state = READ(c->state);
+		__u64 state = READ_ACQUIRE(c->state);
 
 		if (is_request(f, c))
 			return change_to_server(ctx, f, c, index, state, k);

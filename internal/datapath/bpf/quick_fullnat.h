@@ -67,13 +67,13 @@ static __always_inline __u32 bound_index(struct plain f)
 	return 0;
 }
 
-/* bound_server returns the server of a FULLNAT connection if the frame is its reply, and otherwise NULL. */
+/* bound_server returns the server of a FULLNAT connection if the frame is its reply, and otherwise NULL.
+ * Acquire the state first: see likely_conn. */
 static __always_inline struct dest *bound_server(struct plain f, const struct conn *c, __u32 index, __u64 state)
 {
 	struct binding *b = binding_at(index);
 	struct dest *d;
 
-	barrier(); /* the key is valid only if the entry was live first: see likely_conn */
 	if (!b || !is_fullnat(state) || !has_kind(f, c) || b->port != plain_ports(f)[DESTINATION] ||
 	    !has_addr(f, DESTINATION, &b->addr))
 		return NULL;

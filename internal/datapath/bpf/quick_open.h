@@ -44,7 +44,7 @@ static __always_inline struct service *known_service(struct service_key *key, co
 	known = &own->services[((key->addr.word[3] ^ kind) * 0x9e3779b9u >> 24) % KNOWN_SERVICES];
 	if (likely(known->stamp == stamp && *(pair32 *)&known->key.port == kind && same_addr(&known->key.addr, &key->addr)))
 		return &known->service;
-	barrier(); /* the stamp first, as in open_lane */
+	FENCE(stamp); /* the stamp first, as in open_lane */
 	stored = service_at(key, k);
 	if (!stored)
 		return NULL;

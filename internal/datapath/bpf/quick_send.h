@@ -173,20 +173,19 @@ static __always_inline int send_by_lane(struct context *ctx, struct plain f, str
 	return masquerade(ctx, f, l, c, &d->addr, server_port(c, d, state), slot, k);
 }
 
-/* is_request reports whether the frame is a client's packet of an entry. Read the entry's state first: see likely_conn. */
+/* is_request reports whether the frame is a client's packet of an entry. Acquire its state first: see likely_conn. */
 static __always_inline bool is_request(struct plain f, const struct conn *c)
 {
-	barrier();
 	return PORTS(c, cport) == *(pair32 *)plain_ports(f) && has_kind(f, c) && has_addr(f, SOURCE, &c->client) &&
 	       has_addr(f, DESTINATION, &c->vaddr);
 }
 
-/* replying_server returns the server of a NAT connection if the frame is its reply, and otherwise NULL. */
+/* replying_server returns the server of a NAT connection if the frame is its reply, and otherwise NULL.
+ * Acquire the state first: see likely_conn. */
 static __always_inline struct dest *replying_server(struct plain f, const struct conn *c, __u64 state)
 {
 	struct dest *d;
 
-	barrier(); /* the key is valid only if the entry was live first: see likely_conn */
 	if (c->cport != plain_ports(f)[DESTINATION] || !has_kind(f, c) || !has_addr(f, DESTINATION, &c->client) ||
 	    STATE_FORWARD(state) != FORWARD_MASQ || state & STATE_FLAG_SUPERSEDED)
 		return NULL;
@@ -208,11 +207,11 @@ static __always_inline struct reply find_reply(struct plain f, const struct cont
 	struct reply r = { .index = has_fullnat ? bound_index(f) : 0 };
 
 	if (r.index && (r.c = conn_at(r.index))) {
-		r.state = READ(r.c->state);
+		r.state = READ_ACQUIRE(r.c->state);
 		r.d = bound_server(f, r.c, r.index, r.state);
 		r.bound = true;
 	} else if ((r.c = conn_of_client(f, DESTINATION, &r.index, k))) {
-		r.state = READ(r.c->state);
+		r.state = READ_ACQUIRE(r.c->state);
 		r.d = replying_server(f, r.c, r.state);
 	}
 	return r;

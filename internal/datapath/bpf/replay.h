@@ -53,7 +53,7 @@ static long replay_one(__u32 i, struct replay *r)
 	struct held *h = bpf_map_lookup_elem(&held_fragments, &at);
 	__u32 length;
 
-	if (!h || READ(h->state) != HELD_FULL || !same_key(&h->key, &r->key) || r->now - h->at >= HELD_TIME)
+	if (!h || READ_ACQUIRE(h->state) != HELD_FULL || !same_key(&h->key, &r->key) || r->now - h->at >= HELD_TIME)
 		return 0;
 	if (__sync_val_compare_and_swap(&h->state, HELD_FULL, HELD_BUSY) != HELD_FULL)
 		return 0;

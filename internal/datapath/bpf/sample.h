@@ -175,7 +175,7 @@ __noinline int note_sample(struct context *ctx, const struct packet *p, __u32 sl
 
 	if (!p || !s || !c)
 		return 0;
-	state = READ(c->state);
+	state = READ_ACQUIRE(c->state);
 	if (!is_sampled(state))
 		return 0;
 	from = &s->sides[from_server];
@@ -207,6 +207,7 @@ __noinline int begin_sample(struct context *ctx, const struct packet *p, __u32 i
 	    is_ftp_control(c, state) || is_closed(state) || (s->index && now - s->began < SAMPLE_TIME))
 		return 0;
 	WRITE(s->index, 0);
+	FENCE(index); /* Go takes a row as whole if it has the same index before and after the copy */
 	__builtin_memset(s->sides, 0, sizeof(s->sides));
 	s->client = c->client;
 	s->vaddr = c->vaddr;
@@ -221,7 +222,7 @@ __noinline int begin_sample(struct context *ctx, const struct packet *p, __u32 i
 	s->forwarding = STATE_FORWARD(state);
 	s->left = 0;
 	note_segment(ctx, p, &s->sides[0], false);
-	WRITE(s->index, index);
+	WRITE_RELEASE(s->index, index);
 	__sync_val_compare_and_swap(&c->state, state, state | STATE_FLAG_SAMPLED);
 	return 0;
 }

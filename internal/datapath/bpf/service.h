@@ -16,13 +16,20 @@
 static __always_inline struct service *service_at(struct service_key *key, const struct control *k)
 {
 	struct service *service;
+	__u32 missed;
 
 	/* The lookup compares words of 8 bytes. A load that spans two stores waits for all earlier ones, prefetches too. */
 	*(volatile __u64 *)&key->port = *(pair32 *)&key->port | (__u64)READ(k->epoch) << 32;
 	barrier();
 	service = bpf_map_lookup_elem(&services, key);
-	if (service || READ(k->epoch) == key->epoch)
+	if (service)
 		return service;
+
+	/* If the lookup has seen a deletion, then the read after it must see the new epoch. */
+	missed = key->epoch;
+	FENCE(missed);
+	if (READ(k->epoch) == missed)
+		return NULL;
 	key->epoch = READ(k->epoch);
 	return bpf_map_lookup_elem(&services, key);
 }

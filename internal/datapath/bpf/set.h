@@ -167,7 +167,7 @@ static __always_inline __u32 tagged(__u64 hash, __u64 *word)
 	return with_tag(number, *word, client_tag(hash));
 }
 
-/* likely_conn returns the entry that probably has a client's connection, or NULL. The caller reads the state first
+/* likely_conn returns the entry that probably has a client's connection, or NULL. The caller acquires the state
  * and compares the key then. It may use an entry that is LIVE and not closed; all others need find.
  *
  * While the entries are in the cache, the home's port is the cheapest test. When they are not, the tag decides: the set

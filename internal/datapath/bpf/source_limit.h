@@ -26,7 +26,7 @@ __noinline int is_over_limit(const struct packet *p)
 	union addr source;
 	__u32 now;
 
-	if (!p || !k || !READ(k->limit_rate))
+	if (!p || !k || !READ_ACQUIRE(k->limit_rate))
 		return 0;
 	source = p->source;
 	if (p->family == FAMILY_V6)

@@ -42,7 +42,7 @@ static __always_inline int resend(struct context *ctx, struct packet *p, struct 
 				  const struct dest *d, const struct control *k)
 {
 	as_client(p, c);
-	if (!x || READ(x->step) != STEP_PENDING || !in_use(READ(c->state)) || is_standby(&c->vaddr, k))
+	if (!x || step_of(x) != STEP_PENDING || !in_use(READ(c->state)) || is_standby(&c->vaddr, k))
 		return out_of_turn();
 	if (x->tries <= SYN_RETRIES && needs_other_server(c, READ(c->state)))
 		return wake_client(ctx, p, c, x);
@@ -75,7 +75,7 @@ static __always_inline int prepare_spliced(struct context *ctx, struct packet *p
 		return resend(ctx, p, c, SLOT_INDEX(slot), x, d, k);
 	if (p->splice & SPLICE_COOKIE)
 		forget_syn_ack(p);
-	if (next == TO_SERVER && x && READ(x->step) == STEP_PENDING && p->event == EVENT_ACK) {
+	if (next == TO_SERVER && x && step_of(x) == STEP_PENDING && p->event == EVENT_ACK) {
 		if (needs_other_server(c, READ(c->state)))
 			return start_over(ctx, SLOT_INDEX(slot));
 		if (is_translated(READ(c->state)) && READ(c->state) & STATE_FLAG_HELD && READ(k->now) - x->sent < SYN_TIMEOUT)
@@ -114,7 +114,7 @@ static __always_inline int splice(struct context *ctx, struct scratch *s)
 	WRITE(s->outcome, next); /* hides the way here from the verifier */
 	/* The connection stays half-open until the server has the header. Only then does sync send it. */
 	x = splice_of(index, READ(c->state));
-	if (x && READ(x->step) == STEP_HEADER && p->event == EVENT_ACK && is_half_open(READ(c->state)))
+	if (x && step_of(x) == STEP_HEADER && p->event == EVENT_ACK && is_half_open(READ(c->state)))
 		p->event = EVENT_SYN;
 	if ((int)READ(s->outcome) == TO_CLIENT)
 		return from_server(ctx, p, c, index, k);
@@ -143,9 +143,9 @@ static __always_inline int splice_error(struct context *ctx, struct packet *p, s
 		return 0;
 	if (!(slot & SLOT_REVERSE))
 		seq = bpf_htonl(bpf_ntohl(was) - x->adjust.seq);
-	else if (READ(x->step) == STEP_OPEN || bpf_ntohl(was) != first_seq(x))
+	else if (step_of(x) == STEP_OPEN || bpf_ntohl(was) != first_seq(x))
 		return 0;
-	else if (READ(x->step) == STEP_PENDING && is_unreachable(p->family, &e))
+	else if (step_of(x) == STEP_PENDING && is_unreachable(p->family, &e))
 		return reset_client(ctx, p, c, SLOT_INDEX(slot), x);
 	else
 		seq = bpf_htonl(x->adjust.isn);

@@ -115,7 +115,7 @@ static __always_inline int syn_on_entry(struct context *ctx, struct packet *p, s
 	if (!answers && proxied)
 		return start_over(ctx, index);
 	if (!answers && !(service->flags & SERVICE_PROXY_PROTOCOL))
-		return x && READ(x->step) != STEP_OPEN ? start_over(ctx, index) : TO_SERVER;
+		return x && step_of(x) != STEP_OPEN ? start_over(ctx, index) : TO_SERVER;
 	x = x ?: mark_spliced(c, index, READ(c->state));
 	if (!x)
 		return finish(OUTCOME_DROP_CONTENDED, XDP_DROP);
@@ -123,8 +123,8 @@ static __always_inline int syn_on_entry(struct context *ctx, struct packet *p, s
 		x->rival_isn = isn;
 		return answer_syn(ctx, p, &w->in, service->id, &x->rival_cookie);
 	}
-	if (READ(x->step) == STEP_OPEN || isn != x->adjust.isn) {
-		set_step(x, READ(x->step) == STEP_OPEN || READ(x->step) == STEP_DOUBT ? STEP_DOUBT : STEP_SHIFTED);
+	if (step_of(x) == STEP_OPEN || isn != x->adjust.isn) {
+		set_step(x, step_of(x) == STEP_OPEN || step_of(x) == STEP_DOUBT ? STEP_DOUBT : STEP_SHIFTED);
 		x->adjust.isn = isn;
 		x->adjust.header = proxy_header_size(p->family);
 	}
@@ -189,7 +189,7 @@ static __always_inline int splice_from_client(struct context *ctx, struct packet
 					      struct splice *x, __u32 now)
 {
 	struct segment *h = &w->in;
-	__u32 step = READ(x->step), mtu;
+	__u32 step = step_of(x), mtu;
 
 	if (answers_rival(h, x))
 		return start_over(ctx, index);

@@ -91,7 +91,7 @@ static __always_inline int syn_ack(struct context *ctx, struct packet *p, struct
 				   __u32 index, struct splice *x, const struct dest *d)
 {
 	struct segment *h = &w->in;
-	__u32 step = READ(x->step);
+	__u32 step = step_of(x);
 
 	if (step == STEP_OPEN && !x->adjust.header && !(x->adjust.flags & ADJUST_PROXIED))
 		return TO_CLIENT;
@@ -152,7 +152,7 @@ static __always_inline int splice_from_server(struct context *ctx, struct packet
 					      __u32 index, struct splice *x, const struct dest *d)
 {
 	struct segment *h = &w->in;
-	__u32 step = READ(x->step), flags = flags_of(h);
+	__u32 step = step_of(x), flags = flags_of(h);
 	__u8 ahead = READ(x->ahead);
 	bool lacks_header = flags & TCP_ACK && number_at(h, ACK_AT) - (first_seq(x) + 1) < x->adjust.header;
 

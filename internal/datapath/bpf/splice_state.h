@@ -70,13 +70,23 @@ static __always_inline struct splice *splice_at(__u32 index)
 	return bpf_map_lookup_elem(&splices, &index);
 }
 
+/* step_of returns a splice's step. The fields of that step may be read afterwards. */
+static __always_inline enum splice_step step_of(const struct splice *x)
+{
+	return READ_ACQUIRE(x->step);
+}
+
 /* splice_of returns the row of an entry with this state word, or NULL. In an older version's entry, the flag may be
  * a bit of the generation. */
 static __always_inline struct splice *splice_of(__u32 index, __u64 state)
 {
 	struct splice *x = is_spliced(state) ? splice_at(index) : NULL;
 
-	return x && READ(x->step) && x->generation == STATE_GENERATION(state) ? x : NULL;
+	if (!x)
+		return NULL;
+
+	FENCE(state); /* a live entry may have just got the flag, after its row: see mark_spliced */
+	return step_of(x) && x->generation == STATE_GENERATION(state) ? x : NULL;
 }
 
 static __always_inline void set_step(struct splice *x, enum splice_step step)

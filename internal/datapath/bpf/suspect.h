@@ -54,6 +54,7 @@ __noinline int follow_syn(__u64 slot, __u32 index, bool busy)
 	if (!h || (busy && READ(h->latest[row])))
 		return 0;
 	WRITE(h->latest[row], index);
+	FENCE(index); /* see check_row */
 	if (!(READ(h->active[row / 64]) & bit))
 		__sync_fetch_and_or(&h->active[row / 64], bit);
 	return 0;
@@ -135,7 +136,7 @@ __noinline int keeps_following(__u32 index, __u32 now)
 
 	if (!c || !d)
 		return 0;
-	state = READ(c->state);
+	state = READ_ACQUIRE(c->state);
 	if (!in_use(state) || !awaits_answer(c, state, d))
 		return 0;
 	return (__s32)(now - READ(c->seen)) < HANDSHAKE_TIMEOUT || !report_suspect(READ(c->dest), false);

@@ -56,7 +56,7 @@ __noinline int keep_ftp_control(__u32 index)
 
 	if (!data || !c)
 		return 0;
-	state = READ(c->state);
+	state = READ_ACQUIRE(c->state);
 	if (STATE_LIFE(state) == LIFE_LIVE && (state & STATE_MASK) == TCP_ESTABLISHED && is_ftp_control(c, state) &&
 	    c->dest == data->dest && same_addr(&c->client, &data->client) && (__s32)(READ(data->seen) - READ(c->seen)) > 0)
 		WRITE(c->seen, READ(data->seen));
@@ -80,7 +80,7 @@ __noinline int sweep_entry(__u32 index, __u64 tag, __u32 now, __u32 turn, __u32 
 
 	if (!c)
 		return 0;
-	state = READ(c->state);
+	state = READ_ACQUIRE(c->state);
 	switch (STATE_LIFE(state)) {
 	case LIFE_LIVE:
 		if (tag == TAG_INHERITED)

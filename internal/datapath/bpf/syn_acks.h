@@ -110,7 +110,7 @@ static long list_syn_ack(__u32 step, __u32 *now)
 		return 1;
 	row = o->next_row++ % SYN_ACKS;
 	a = syn_ack_at(row);
-	if (!a || !(READ(a->tag) & 1) || is_before(*now, a->due))
+	if (!a || !(READ_ACQUIRE(a->tag) & 1) || is_before(*now, a->due))
 		return 0;
 	if (a->tries <= SYN_ACK_RETRIES)
 		a->tries++;

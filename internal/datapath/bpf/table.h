@@ -37,7 +37,7 @@ static __always_inline void count_end(const struct conn *c, __u32 index, __u32 s
 }
 
 /* end_entry ends a LIVE connection or template by swapping its state word for a DEAD or FREE one. The winner of the swap
- * retracts the entry, moves the counters and gets 1. */
+ * retracts the entry, moves the counters and gets 1. The caller has acquired the state, or has the entry from find. */
 __noinline int end_entry(__u32 index, __u64 state, __u64 ended)
 {
 	struct conn *c = conn_at(index);
@@ -80,7 +80,7 @@ __noinline int expire(__u32 index)
 {
 	struct conn *c = conn_at(index);
 
-	return c ? expire_if(index, READ(c->state)) : 0;
+	return c ? expire_if(index, READ_ACQUIRE(c->state)) : 0;
 }
 
 /* unpublish hides an entry from its client's packets. hash is that of its tuple. */

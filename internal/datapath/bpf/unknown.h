@@ -101,13 +101,13 @@ __noinline int waits_for_sync(struct context *ctx, const struct packet *p)
 	now = READ(k->now);
 	behind = READ(k->await) || is_within(NEWS_TIME, READ(news->behind), now);
 	for (int i = 0; i < SET_WAITERS; i++) {
-		if (READ(set->row[i].tag) == tag)
+		if (READ_ACQUIRE(set->row[i].tag) == tag)
 			return is_within(behind ? LONGEST_WAIT : SYNC_WAIT, READ(set->row[i].since), now);
 	}
 	at = READ(set->oldest);
 	if (at >= SET_WAITERS)
 		at = 0;
-	if (READ(set->row[at].tag) && is_within(WAITER_TIME, READ(set->row[at].since), now))
+	if (READ_ACQUIRE(set->row[at].tag) && is_within(WAITER_TIME, READ(set->row[at].since), now))
 		return behind || is_within(NEWS_TIME, READ(news->moved), now);
 	WRITE(set->oldest, at + 1);
 	WRITE(set->row[at].since, now);

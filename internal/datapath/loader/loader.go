@@ -58,6 +58,7 @@ func Load(spec *ebpf.CollectionSpec, reused map[string]*ebpf.Map) (*ebpf.Collect
 // loadProgram points a copy of the program at the loaded maps, and loads it.
 func loadProgram(spec *ebpf.ProgramSpec, loaded map[string]*ebpf.Map) (*ebpf.Program, error) {
 	spec = spec.Copy()
+	AdaptFences(spec.Instructions)
 	for i := range spec.Instructions {
 		instruction := &spec.Instructions[i]
 		name := instruction.Reference()
