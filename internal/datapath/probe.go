@@ -3,6 +3,7 @@ package datapath
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/asm"
@@ -22,14 +23,14 @@ type feature struct {
 
 // kernelFeatures lists the required features. Each is probed by trying it, never inferred from the kernel version,
 // because distributions backport and disable features.
-var kernelFeatures = []feature{
+var kernelFeatures = slices.Concat(basicFeatures, mapFeatures(), helperFeatures(features.HaveProgramHelper))
+
+// basicFeatures come first, because their names say the most about an old kernel.
+var basicFeatures = []feature{
 	{"XDP programs", "everything", func() error { return features.HaveProgramType(ebpf.XDP) }},
 	{"BTF", "maps that hold timers", probeBTF},
 	{"BPF timers", "expiry of connections", func() error {
 		return features.HaveProgramHelper(ebpf.Syscall, asm.FnTimerInit)
-	}},
-	{"bpf_fib_lookup", "next hops", func() error {
-		return features.HaveProgramHelper(ebpf.XDP, asm.FnFibLookup)
 	}},
 	{"tail calls", "schedulers", func() error { return features.HaveMapType(ebpf.ProgramArray) }},
 	{"mmapable arrays", "listing connections", func() error {
@@ -37,6 +38,7 @@ var kernelFeatures = []feature{
 	}},
 	{"BPF atomics", "the connection table", probeAtomics},
 	{"XDP fragments", "jumbo frames", probeFragments},
+	{"tail calls beside functions", "the stages of a packet; they need the JIT compiler", probeTailCallBesideFunction},
 }
 
 // probeKernel returns an error if the data path can't be loaded, with one line per missing feature. Without privileges
@@ -128,6 +130,29 @@ func probeAtomics() error {
 	})
 }
 
+// probeTailCallBesideFunction loads a program that makes a tail call and calls a function. Only a JIT compiler can run
+// that, and arm64's can since Linux 6.0.
+func probeTailCallBesideFunction() error {
+	stages, err := ebpf.NewMap(&ebpf.MapSpec{Type: ebpf.ProgramArray, KeySize: 4, ValueSize: 4, MaxEntries: 1})
+	if errors.Is(err, unix.EINVAL) {
+		return ebpf.ErrNotSupported
+	}
+	if err != nil {
+		return err
+	}
+	defer stages.Close()
+
+	return probeProgram(0, asm.Instructions{
+		asm.LoadMapPtr(asm.R2, stages.FD()),
+		asm.Mov.Imm(asm.R3, 0),
+		asm.FnTailCall.Call(),
+		asm.Call.Label("function"),
+		asm.Return(),
+		asm.Mov.Imm(asm.R0, 0).WithSymbol("function"),
+		asm.Return(),
+	})
+}
+
 // probeFragments loads a program that takes packets of several buffers (SEC("xdp.frags")).
 func probeFragments() error { return probeFlag(unix.BPF_F_XDP_HAS_FRAGS) }
 
@@ -135,12 +160,15 @@ func probeFlag(flag uint32) error {
 	return probeProgram(flag, asm.Instructions{asm.Mov.Imm(asm.R0, 2), asm.Return()})
 }
 
-// probeProgram tries to load an XDP program. The kernel returns EINVAL for unknown flags and instructions, which
-// becomes ebpf.ErrNotSupported.
+// errJITRefuses is the kernel's internal ENOTSUPP, with which it refuses a program that its JIT compiler can't translate.
+const errJITRefuses = unix.Errno(524)
+
+// probeProgram tries to load an XDP program. The kernel returns EINVAL for unknown flags and instructions. That and
+// errJITRefuses become ebpf.ErrNotSupported.
 func probeProgram(flags uint32, instructions asm.Instructions) error {
 	spec := &ebpf.ProgramSpec{Type: ebpf.XDP, Flags: flags, License: "Dual BSD/GPL", Instructions: instructions}
 	program, err := ebpf.NewProgramWithOptions(spec, ebpf.ProgramOptions{LogDisabled: true})
-	if errors.Is(err, unix.EINVAL) {
+	if errors.Is(err, unix.EINVAL) || errors.Is(err, errJITRefuses) {
 		return ebpf.ErrNotSupported
 	}
 	if err != nil {
