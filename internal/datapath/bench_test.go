@@ -88,7 +88,7 @@ func (g benchGroup) round(t *testing.T, rows []benchRow, options rounds.Options)
 
 // shrinkUnused leaves the maps of unused features small. The verifier then drops their code.
 func (g benchGroup) shrinkUnused(spec *ebpf.CollectionSpec) {
-	used := groupServerMaps | groupAccessMaps
+	used := groupServerMaps | groupListMaps | groupAccessMaps
 	if g.fullNAT {
 		used |= groupFullNATMaps
 	}

@@ -249,7 +249,7 @@ func (t *Table) writeBlock(words []uint64) (uint32, error) {
 	n := uint32(len(words) / chunkWords)
 	block, ok := t.chunks.take(n)
 	if !ok {
-		if err := t.grow(groupServerMaps); err != nil {
+		if err := t.grow(groupListMaps); err != nil {
 			return 0, err
 		}
 		if block, ok = t.chunks.take(n); !ok {

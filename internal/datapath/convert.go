@@ -8,6 +8,9 @@ import (
 
 // convertMap fills a newly created map with the contents of the running map that it replaces.
 func convertMap(name string, made *ebpf.Map, running map[string]*ebpf.Map, spec *ebpf.CollectionSpec) error {
+	if made.Type() == ebpf.LRUHash {
+		return copyCache(made, running[name])
+	}
 	if _, grows := growingMaps[name]; grows {
 		return copyMap(made, running[name])
 	}

@@ -38,7 +38,7 @@ func (t *Table) grow(r mapGroup) error {
 }
 
 // growFor enlarges the BPF maps that a changed service needs. With the scheduler lblcr, those are lblcr's own maps, and
-// the SYN proxy and the PROXY protocol have theirs. A new service enlarges the maps of servers and server lists once
+// the SYN proxy and the PROXY protocol have theirs. A new service enlarges the map of server lists once
 // less than half of the lists' initial space is free. That half is a reserve: a restore needs as much space again, and a
 // list that was just freed can't be overwritten at once, because a reader may still be using it.
 func (t *Table) growFor(s *stagedService) error {
@@ -56,7 +56,7 @@ func (t *Table) growFor(s *stagedService) error {
 		}
 	}
 	if s.stored == nil && t.chunks.available < initialChunks/2 {
-		return t.grow(groupServerMaps)
+		return t.grow(groupListMaps)
 	}
 	return nil
 }
@@ -66,7 +66,7 @@ func (t *Table) growFor(s *stagedService) error {
 // step.
 func (v *view) announceGrowth() {
 	word := &v.control.at(0).Grown
-	if v.grown&^mapGroup(atomic.LoadUint32(word))&groupServerMaps != 0 {
+	if v.grown&^mapGroup(atomic.LoadUint32(word))&groupListMaps != 0 {
 		// The old programs have kept the least loaded servers up to date in the old blocks only.
 		dirty := v.dirty.first(v.dirty.len())
 		for i := range dirty {

@@ -139,7 +139,7 @@ func TestSlowGrowKilled(t *testing.T) {
 		unlock, err := g.Lock()
 		must.NoError(t, err)
 		defer unlock()
-		_, err = upgrader{folder: g.folder, grow: groupServerMaps, step: func(what string) {
+		_, err = upgrader{folder: g.folder, grow: groupServerMaps | groupListMaps, step: func(what string) {
 			if what == "rename next_dest_zero" {
 				panic(killed(""))
 			}
@@ -169,12 +169,12 @@ func TestSlowGrowOnFirstUse(t *testing.T) {
 		{"no access rules", func(t *Table) error { return t.setAccessRules(nil) }, 0},
 		{"an access rule", func(t *Table) error { return t.setAccessRules(rules) }, groupAccessMaps},
 		{"lblcr", func(t *Table) error { return t.EditService(with(nthService(0), "lblcr")) }, groupAccessMaps | groupReplicaMaps},
-		{"large lists", addLargeLists, groupServerMaps | groupAccessMaps | groupReplicaMaps},
+		{"large lists", addLargeLists, groupListMaps | groupAccessMaps | groupReplicaMaps},
 		{"FULLNAT", func(t *Table) error {
 			s := with(nthService(0), "rr")
 			s.Local = lvs.NewLocalAddresses(families[0].director())
 			return t.EditService(s)
-		}, groupServerMaps | groupAccessMaps | groupReplicaMaps | groupFullNATMaps},
+		}, groupListMaps | groupAccessMaps | groupReplicaMaps | groupFullNATMaps},
 	} {
 		must.NoError(t, With(true, step.change))
 		if grown := g.reader().grown; grown != step.want {
@@ -188,10 +188,10 @@ func TestSlowGrowOnFirstUse(t *testing.T) {
 	g.counted(reader, largeLists, 1)
 }
 
-// TestMemory: beside the connection table a new data path takes 40 MiB at most, with up to 64 CPUs.
+// TestMemory: beside the connection table a new data path takes 41 MiB at most, and 52 with 64 CPUs.
 func TestMemory(t *testing.T) {
 	links.NeedRoot(t)
-	for _, cpus := range []int{2, 8, 64} {
+	for cpus, limit := range map[int]int{2: 41, 8: 41, 64: 52} {
 		spec, err := loadLayouts()
 		must.NoError(t, err)
 		for name, g := range growingMaps {
@@ -199,11 +199,12 @@ func TestMemory(t *testing.T) {
 				t.Errorf("map %s has %d entries in C, and grows to %d", name, n, g.full)
 			}
 		}
+		sizeLRUMaps(spec, cpus)
 		startSmall(spec, cpus)
 		bytes := memoryOf(t, spec, cpus) // with the smallest of connection tables
 		t.Logf("%d CPUs: %.1f MiB, %d servers", cpus, float64(bytes)/(1<<20), spec.Maps[directorMapDests].MaxEntries-1)
-		if bytes > 41<<20 {
-			t.Errorf("%d CPUs: over 41 MiB", cpus)
+		if bytes > limit<<20 {
+			t.Errorf("%d CPUs: over %d MiB", cpus, limit)
 		}
 	}
 }

@@ -16,14 +16,16 @@ const (
 	groupReplicaMaps
 	groupFullNATMaps
 	groupSpliceMaps
+	groupListMaps // before 0.5.0 a part of groupServerMaps, whose counters take 5 MiB for each CPU
 
-	allMapGroups = groupServerMaps | groupAccessMaps | groupReplicaMaps | groupFullNATMaps | groupSpliceMaps
+	allMapGroups = groupServerMaps | groupAccessMaps | groupReplicaMaps | groupFullNATMaps | groupSpliceMaps | groupListMaps
 )
 
 func (r mapGroup) String() string {
 	return map[mapGroup]string{
-		groupServerMaps: "more services and servers", groupAccessMaps: "access rules", groupReplicaMaps: "lblcr",
+		groupServerMaps: "more servers", groupAccessMaps: "access rules", groupReplicaMaps: "lblcr",
 		groupFullNATMaps: "FULLNAT", groupSpliceMaps: "the SYN proxy and the PROXY protocol",
+		groupListMaps: "more services and lists of servers",
 	}[r]
 }
 
@@ -50,7 +52,7 @@ func (g growingMap) entries(conns *ebpf.Map) uint32 {
 }
 
 var growingMaps = map[string]growingMap{
-	directorMapBlocks:        {groupServerMaps, 524288},
+	directorMapBlocks:        {groupListMaps, 524288},
 	directorMapDests:         {groupServerMaps, maxSlots},
 	directorMapDestZero:      {groupServerMaps, maxSlots},
 	directorMapDestRates:     {groupServerMaps, maxSlots},
@@ -70,9 +72,13 @@ var growingMaps = map[string]growingMap{
 }
 
 // startSmall sets the initial sizes of the maps that grow on demand. The maps of real servers start within a fixed
-// amount of memory. Their counters are per CPU, so they start with fewer rows on a machine with more CPUs.
+// amount of memory. Their counters are per CPU, so they start with fewer rows on a machine with more CPUs. But growth
+// costs such a machine the most, so it always has room to replace 2,000 servers in one transaction.
 func startSmall(spec *ebpf.CollectionSpec, cpus int) {
-	const budget = 7 << 20 // bytes for the servers
+	const (
+		budget              = 7 << 20 // bytes for the servers
+		leastRows, mostRows = 4096, 16384
+	)
 	for name := range growingMaps {
 		spec.Maps[name].MaxEntries = 1
 	}
@@ -83,7 +89,7 @@ func startSmall(spec *ebpf.CollectionSpec, cpus int) {
 		bytes += spec.Maps[name].ValueSize
 	}
 	for _, name := range perServer {
-		spec.Maps[name].MaxEntries = min(budget/bytes, 16384)
+		spec.Maps[name].MaxEntries = max(leastRows, min(budget/bytes, mostRows))
 	}
 }
 

@@ -64,6 +64,7 @@ func sizedSpec(connections uint32) (*ebpf.CollectionSpec, error) {
 		return nil, fmt.Errorf("count the CPUs: %w", err)
 	}
 	spec.Maps[directorMapLanes].MaxEntries = lanesFor(connections, cpus)
+	sizeLRUMaps(spec, cpus)
 	spec.Maps[directorMapAdmissions].MaxEntries = admissionRows
 	spec.Maps[directorMapRuleHits].MaxEntries = hitRows
 	spec.Maps[directorMapBindings].MaxEntries = connections + 1

@@ -75,7 +75,12 @@ func (s upgrader) upgrade(spec *ebpf.CollectionSpec, force bool) (*Upgraded, err
 	if err != nil {
 		return nil, err
 	}
+	cpus, err := ebpf.PossibleCPU()
+	if err != nil {
+		return nil, fmt.Errorf("count the CPUs: %w", err)
+	}
 	s.grow.enlarge(running, spec, changes)
+	enlargeLRUMaps(running, spec, changes, cpus)
 	same, err := s.runsThisVersion(spec)
 	if err != nil {
 		return nil, err
