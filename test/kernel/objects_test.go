@@ -21,7 +21,16 @@ import (
 const maxVerified = 300_000
 
 // TestObjects loads every program of every object and reports how hard it is to verify.
-func TestObjects(t *testing.T) {
+func TestObjects(t *testing.T) { testObjects(t) }
+
+// TestObjectsWithFences loads the programs as arm64 has them.
+func TestObjectsWithFences(t *testing.T) {
+	defer func(was bool) { loader.KeepFences = was }(loader.KeepFences)
+	loader.KeepFences = true
+	testObjects(t)
+}
+
+func testObjects(t *testing.T) {
 	specs, err := datapath.Specs()
 	must.NoError(t, err)
 	servers, err := realserver.Specs()
