@@ -250,6 +250,10 @@ func printRealserver(p *printer, s *realserver.Status) error {
 	if len(s.Interfaces) > 0 {
 		rows = append(rows, []cell{{text: "attached to"}, {text: admin.InterfaceNames(s.Interfaces)}})
 	}
+	if s.LeftToTC > 0 {
+		text := countText(s.LeftToTC) + " packets, because the driver hid their headers from XDP"
+		rows = append(rows, []cell{{text: "unpacked at TC"}, {text: text}})
+	}
 	if s.MSS4 > 0 || s.MSS6 > 0 {
 		text := fmt.Sprintf("at most %d (IPv4), %d (IPv6); %s lowered", s.MSS4, s.MSS6, countText(s.Clamped))
 		rows = append(rows, []cell{{text: "segment sizes"}, {text: text}})

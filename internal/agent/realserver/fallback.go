@@ -7,12 +7,18 @@ import (
 
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/asm"
+	"github.com/cilium/ebpf/features"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/datapath/loader"
 )
 
-// lacksBPF reports whether the kernel is too old for our programs, or has no BPF. It tries the newest feature that they use:
-// XDP for packets of several buffers (Linux 5.18). Other failures are left for the real load to report.
-var lacksBPF = func() bool {
+// lacksBPF reports whether the kernel is too old for our programs, or has no BPF. Other failures are left for the real load
+// to report.
+var lacksBPF = func() bool { return lacksFragments() || lacksHelper(features.HaveProgramHelper) }
+
+// lacksFragments tries the newest feature that the programs use: XDP for packets of several buffers (Linux 5.18).
+func lacksFragments() bool {
 	program, err := ebpf.NewProgramWithOptions(&ebpf.ProgramSpec{
 		Type: ebpf.XDP, Flags: unix.BPF_F_XDP_HAS_FRAGS, License: "Dual BSD/GPL",
 		Instructions: asm.Instructions{asm.Mov.Imm(asm.R0, 2), asm.Return()},
@@ -21,6 +27,23 @@ var lacksBPF = func() bool {
 		program.Close()
 	}
 	return errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENOSYS) || errors.Is(err, ebpf.ErrNotSupported)
+}
+
+// lacksHelper probes each helper function that the programs call, because a distribution may have backported only some.
+func lacksHelper(probe func(ebpf.ProgramType, asm.BuiltinFunc) error) bool {
+	spec, err := loadServer()
+	if err != nil {
+		return false
+	}
+
+	for programType, helpers := range loader.Helpers(spec) {
+		for _, helper := range helpers {
+			if errors.Is(probe(programType, helper), ebpf.ErrNotSupported) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // A plan says how this kernel carries out a Config.

@@ -5,6 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cilium/ebpf"
+	"github.com/cilium/ebpf/asm"
+
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -55,5 +58,21 @@ func TestRefusalsWithoutBPF(t *testing.T) {
 		if err != nil || len(s.VIPs)+len(s.Devices)+len(s.Problems) > 0 {
 			t.Errorf("afterwards: %+v (%v)", s, err)
 		}
+	}
+}
+
+func TestLacksHelper(t *testing.T) {
+	for missing, want := range map[asm.BuiltinFunc]bool{
+		asm.FnXdpLoadBytes:        true,
+		asm.FnSkbAdjustRoom:       true,
+		asm.FnMapLookupPercpuElem: false, // only a director needs it
+	} {
+		got := lacksHelper(func(_ ebpf.ProgramType, helper asm.BuiltinFunc) error {
+			if helper == missing {
+				return ebpf.ErrNotSupported
+			}
+			return nil
+		})
+		check(t, "falls back without "+missing.String(), want, got)
 	}
 }

@@ -29,9 +29,14 @@ func (p tcProgram) pin(folder string) string {
 
 // attach attaches program to these interfaces, and detaches it from all others.
 func (p tcProgram) attach(folder string, program *ebpf.Program, interfaces []pins.Interface) error {
+	return p.attachEach(folder, interfaces, func(pins.Interface) *ebpf.Program { return program })
+}
+
+// attachEach is attach with a program that depends on the interface.
+func (p tcProgram) attachEach(folder string, interfaces []pins.Interface, programFor func(pins.Interface) *ebpf.Program) error {
 	wanted, filtered := map[string]bool{}, map[int]bool{}
 	for _, i := range interfaces {
-		p.hook.Program, p.hook.To = program, i
+		p.hook.Program, p.hook.To = programFor(i), i
 		byFilter, err := pins.AttachTC(p.hook, p.pin(folder))
 		if err == nil && byFilter {
 			err = pins.KeepWitness(folder)
@@ -72,7 +77,6 @@ func attachDecap(folder string, programs serverPrograms, interfaces []pins.Inter
 	// Other programs should see the inner packet. A director on this machine must not: it would balance it again.
 	first := !pins.HasDirector()
 	native := map[string]bool{}
-	var rest []pins.Interface
 	for _, i := range interfaces {
 		pin := filepath.Join(folder, pins.LinkName(i.Name))
 		if first {
@@ -80,13 +84,16 @@ func attachDecap(folder string, programs serverPrograms, interfaces []pins.Inter
 				return err
 			}
 		}
-		if !native[pin] {
-			rest = append(rest, i)
-		}
 	}
 	tc := decapAtTC
 	tc.hook.First = first
-	if err := tc.attach(folder, programs.DroverDecapTc, rest); err != nil {
+	err = tc.attachEach(folder, interfaces, func(i pins.Interface) *ebpf.Program {
+		if native[filepath.Join(folder, pins.LinkName(i.Name))] {
+			return programs.DroverDecapRest
+		}
+		return programs.DroverDecapTc
+	})
+	if err != nil {
 		return err
 	}
 	return detachOthers(folder, pins.LinkPrefix, native)

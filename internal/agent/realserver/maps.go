@@ -116,7 +116,7 @@ var counters = []struct {
 	{serverOutcomeOUTCOME_PASS_OPTIONS, Counter{Name: "options", Verdict: "pass", Help: "GUE or GRE options that no director sends"}},
 	{serverOutcomeOUTCOME_PASS_MALFORMED, Counter{Name: "malformed", Verdict: "pass", Help: "wrong lengths: the host refuses them"}},
 	{serverOutcomeOUTCOME_HOLD_FRAGMENT, Counter{Name: "reassembly", Verdict: "hold", Help: "a fragment, kept until its tunnel packet is whole"}},
-	{serverOutcomeOUTCOME_DROP_REASSEMBLY, Counter{Name: "too_long", Verdict: "drop", Help: "the reassembled packet does not fit into the driver's buffer"}},
+	{serverOutcomeOUTCOME_DROP_REASSEMBLY, Counter{Name: "too_long", Verdict: "drop", Help: "the kernel had no room for the reassembled packet"}},
 	{serverOutcomeOUTCOME_DROP_SOURCE, Counter{Name: "source", Verdict: "drop", Help: "the sender of the tunnel is not in the list"}},
 	{serverOutcomeOUTCOME_DROP_CHECKSUM, Counter{Name: "checksum", Verdict: "drop", Help: "wrong checksum of UDP or GRE"}},
 	{serverOutcomeOUTCOME_DROP_ECN, Counter{Name: "ecn", Verdict: "drop", Help: "congestion was marked, but the packet inside can't carry the mark (RFC 6040)"}},

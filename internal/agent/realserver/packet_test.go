@@ -11,6 +11,7 @@ import (
 	"github.com/cilium/ebpf"
 	"github.com/gopacket/gopacket"
 	"github.com/gopacket/gopacket/layers"
+	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -69,33 +70,54 @@ func (r *rig) set(cfg Config) {
 	must.NoError(r.t, errors.Join(fill(&r.objects.serverMaps, cfg, own, limits{}), fill(&r.twin.serverMaps, cfg, own, limits{})))
 }
 
-// run runs the XDP program on a frame, and checks that the TC program has the same result.
+// run takes a frame through an interface at XDP, and checks that one at TC has the same result.
 func (r *rig) run(frame []byte) (verdict uint32, out []byte) {
 	r.t.Helper()
-	options := ebpf.RunOptions{Data: frame, DataOut: make([]byte, len(frame)+longestPayload)}
-	verdict, err := r.objects.DroverDecap.Run(&options)
-	if err != nil {
-		r.t.Fatalf("run the program: %v", err)
-	}
+	verdict, out, err := r.runXDP(frame, len(frame))
+	must.NoError(r.t, err)
+
 	if len(frame) >= 14+header6 { // the kernel makes no test packet without a whole IP header
-		if verdictTC, outTC := r.runTC(frame, 0); verdictTC != verdict || !bytes.Equal(outTC, options.DataOut) {
-			r.t.Fatalf("%x\nXDP: %d, %x\nTC:  %d, %x", frame, verdict, options.DataOut, verdictTC, outTC)
+		if verdictTC, outTC := r.runTC(frame, 0); verdictTC != verdict || !bytes.Equal(outTC, out) {
+			r.t.Fatalf("%x\nXDP: %d, %x\nTC:  %d, %x", frame, verdict, out, verdictTC, outTC)
 		}
 	}
-	return verdict, options.DataOut
+	return verdict, out
 }
 
-// runTC runs the TC program on a frame, as a GSO packet unless gsoSize is 0. The verdict is in XDP's terms.
+// runXDP runs the XDP program on a frame with that many bytes in its first buffer, and then its partner at TC on what passes.
+func (r *rig) runXDP(frame []byte, firstBuffer int) (verdict uint32, out []byte, err error) {
+	options := ebpf.RunOptions{Data: frame, DataOut: make([]byte, len(frame))}
+	if firstBuffer < len(frame) {
+		options.Context = [6]uint32{1: uint32(firstBuffer)} // struct xdp_md, with data_end
+	}
+	verdict, err = r.objects.DroverDecap.Run(&options)
+	if err != nil || verdict != xdpPass {
+		return verdict, options.DataOut, err
+	}
+
+	verdict, out, err = runAtTC(r.objects.DroverDecapRest, options.DataOut, 0)
+	if errors.Is(err, unix.EINVAL) && len(options.DataOut) < 14+header6 {
+		return xdpPass, options.DataOut, nil // its IP header is not whole
+	}
+	return verdict, out, err
+}
+
+// runTC runs the TC program on a frame, as a GSO packet unless gsoSize is 0.
 func (r *rig) runTC(frame []byte, gsoSize uint32) (verdict uint32, out []byte) {
 	r.t.Helper()
+	verdict, out, err := runAtTC(r.twin.DroverDecapTc, frame, gsoSize)
+	must.NoError(r.t, err)
+	return verdict, out
+}
+
+// runAtTC returns the verdict in XDP's terms.
+func runAtTC(program *ebpf.Program, frame []byte, gsoSize uint32) (verdict uint32, out []byte, err error) {
 	const next, shot = 1<<32 - 1, 2                                     // TC_ACT_UNSPEC, TC_ACT_SHOT
 	skb := binary.NativeEndian.AppendUint32(make([]byte, 176), gsoSize) // struct __sk_buff, up to gso_size
 	options := ebpf.RunOptions{Data: frame, DataOut: make([]byte, len(frame)+longestPayload), Context: skb}
-	verdict, err := r.twin.DroverDecapTc.Run(&options)
-	if err != nil {
-		r.t.Fatalf("run the TC program: %v", err)
-	}
-	return map[uint32]uint32{next: xdpPass, shot: xdpDrop}[verdict], options.DataOut
+
+	verdict, err = program.Run(&options)
+	return map[uint32]uint32{next: xdpPass, shot: xdpDrop}[verdict], options.DataOut, err
 }
 
 // counted returns the counters that are not zero.

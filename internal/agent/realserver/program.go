@@ -130,6 +130,7 @@ func pinMaps(folder string, maps *serverMaps) error {
 		{"quieted", maps.Quieted},
 		{"quiet", maps.Quiet},
 		{"more_outcomes", maps.MoreOutcomes},
+		{"left_to_tc", maps.LeftToTc},
 		{readyPin, maps.Outcomes},
 	} {
 		pin := filepath.Join(folder, m.name)

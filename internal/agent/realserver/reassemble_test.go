@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/cilium/ebpf"
+	"github.com/gopacket/gopacket"
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/must"
@@ -141,4 +142,15 @@ func TestCountersOfOlderPrograms(t *testing.T) {
 	all, err := readCounters(&serverMaps{Outcomes: newRig(t).objects.Outcomes})
 	must.NoError(t, err)
 	check(t, "counters", int(serverOutcomeOUTCOMES), len(all))
+}
+
+// TestIPv6FragmentsPass confirms a limit in docs/known-problems.md: the host gets them as they are.
+func TestIPv6FragmentsPass(t *testing.T) {
+	const fragmentHeader, ipip, moreFragments = 44, 4, 1
+	r := newRig(t)
+	payload := slices.Concat([]byte{ipip, 0, 0, moreFragments, 0, 0, 0, 1}, inner(t, v4, v4.vip, 0, 1000)[:400])
+	first := serialize(t, ethernet(v6), ip(v6, v6.director, v6.server, fragmentHeader, 0), gopacket.Payload(payload))
+
+	check(t, "frames", [][]byte{first}, r.delivered(first))
+	check(t, "counters", map[string]uint64{"pass fragment": 1}, r.counted())
 }

@@ -56,23 +56,25 @@ type serverPiece struct {
 //
 // Used for safe lookups in a Collection or CollectionSpec.
 const (
-	serverMapClamped        = "clamped"
-	serverMapGuePorts       = "gue_ports"
-	serverMapMoreOutcomes   = "more_outcomes"
-	serverMapOutcomes       = "outcomes"
-	serverMapOwn            = "own"
-	serverMapPartials       = "partials"
-	serverMapPieces         = "pieces"
-	serverMapQuiet          = "quiet"
-	serverMapQuieted        = "quieted"
-	serverMapSettings       = "settings"
-	serverMapSources        = "sources"
-	serverMapVips           = "vips"
-	serverProgDroverClamp   = "drover_clamp"
-	serverProgDroverDecap   = "drover_decap"
-	serverProgDroverDecapTc = "drover_decap_tc"
-	serverProgDroverQuiet   = "drover_quiet"
-	serverVarUnusedOutcome  = "unused_outcome"
+	serverMapClamped          = "clamped"
+	serverMapGuePorts         = "gue_ports"
+	serverMapLeftToTc         = "left_to_tc"
+	serverMapMoreOutcomes     = "more_outcomes"
+	serverMapOutcomes         = "outcomes"
+	serverMapOwn              = "own"
+	serverMapPartials         = "partials"
+	serverMapPieces           = "pieces"
+	serverMapQuiet            = "quiet"
+	serverMapQuieted          = "quieted"
+	serverMapSettings         = "settings"
+	serverMapSources          = "sources"
+	serverMapVips             = "vips"
+	serverProgDroverClamp     = "drover_clamp"
+	serverProgDroverDecap     = "drover_decap"
+	serverProgDroverDecapRest = "drover_decap_rest"
+	serverProgDroverDecapTc   = "drover_decap_tc"
+	serverProgDroverQuiet     = "drover_quiet"
+	serverVarUnusedOutcome    = "unused_outcome"
 )
 
 // loadServer returns the embedded CollectionSpec for server.
@@ -117,10 +119,11 @@ type serverSpecs struct {
 //
 // It can be passed ebpf.CollectionSpec.Assign.
 type serverProgramSpecs struct {
-	DroverClamp   *ebpf.ProgramSpec `ebpf:"drover_clamp"`
-	DroverDecap   *ebpf.ProgramSpec `ebpf:"drover_decap"`
-	DroverDecapTc *ebpf.ProgramSpec `ebpf:"drover_decap_tc"`
-	DroverQuiet   *ebpf.ProgramSpec `ebpf:"drover_quiet"`
+	DroverClamp     *ebpf.ProgramSpec `ebpf:"drover_clamp"`
+	DroverDecap     *ebpf.ProgramSpec `ebpf:"drover_decap"`
+	DroverDecapRest *ebpf.ProgramSpec `ebpf:"drover_decap_rest"`
+	DroverDecapTc   *ebpf.ProgramSpec `ebpf:"drover_decap_tc"`
+	DroverQuiet     *ebpf.ProgramSpec `ebpf:"drover_quiet"`
 }
 
 // serverMapSpecs contains maps before they are loaded into the kernel.
@@ -129,6 +132,7 @@ type serverProgramSpecs struct {
 type serverMapSpecs struct {
 	Clamped      *ebpf.MapSpec `ebpf:"clamped"`
 	GuePorts     *ebpf.MapSpec `ebpf:"gue_ports"`
+	LeftToTc     *ebpf.MapSpec `ebpf:"left_to_tc"`
 	MoreOutcomes *ebpf.MapSpec `ebpf:"more_outcomes"`
 	Outcomes     *ebpf.MapSpec `ebpf:"outcomes"`
 	Own          *ebpf.MapSpec `ebpf:"own"`
@@ -170,6 +174,7 @@ func (o *serverObjects) Close() error {
 type serverMaps struct {
 	Clamped      *ebpf.Map `ebpf:"clamped"`
 	GuePorts     *ebpf.Map `ebpf:"gue_ports"`
+	LeftToTc     *ebpf.Map `ebpf:"left_to_tc"`
 	MoreOutcomes *ebpf.Map `ebpf:"more_outcomes"`
 	Outcomes     *ebpf.Map `ebpf:"outcomes"`
 	Own          *ebpf.Map `ebpf:"own"`
@@ -186,6 +191,7 @@ func (m *serverMaps) Close() error {
 	return _ServerClose(
 		m.Clamped,
 		m.GuePorts,
+		m.LeftToTc,
 		m.MoreOutcomes,
 		m.Outcomes,
 		m.Own,
@@ -210,16 +216,18 @@ type serverVariables struct {
 //
 // It can be passed to loadServerObjects or ebpf.CollectionSpec.LoadAndAssign.
 type serverPrograms struct {
-	DroverClamp   *ebpf.Program `ebpf:"drover_clamp"`
-	DroverDecap   *ebpf.Program `ebpf:"drover_decap"`
-	DroverDecapTc *ebpf.Program `ebpf:"drover_decap_tc"`
-	DroverQuiet   *ebpf.Program `ebpf:"drover_quiet"`
+	DroverClamp     *ebpf.Program `ebpf:"drover_clamp"`
+	DroverDecap     *ebpf.Program `ebpf:"drover_decap"`
+	DroverDecapRest *ebpf.Program `ebpf:"drover_decap_rest"`
+	DroverDecapTc   *ebpf.Program `ebpf:"drover_decap_tc"`
+	DroverQuiet     *ebpf.Program `ebpf:"drover_quiet"`
 }
 
 func (p *serverPrograms) Close() error {
 	return _ServerClose(
 		p.DroverClamp,
 		p.DroverDecap,
+		p.DroverDecapRest,
 		p.DroverDecapTc,
 		p.DroverQuiet,
 	)

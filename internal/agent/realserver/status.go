@@ -27,6 +27,7 @@ type Status struct {
 	Clamped    uint64           `json:"clamped"`               // SYNs whose MSS was lowered
 	QuietPorts []uint16         `json:"quiet_ports,omitempty"` // the TCP ports on which a VIP refuses no SYN
 	Quieted    uint64           `json:"quieted,omitempty"`     // resets of quiet ports that were dropped
+	LeftToTC   uint64           `json:"left_to_tc,omitempty"`  // tunnel packets that XDP could not unpack, so that TC did
 	Counters   []Counter        `json:"counters"`
 	Problems   []string         `json:"problems,omitempty"` // see Problems
 }
@@ -136,8 +137,26 @@ func (s *Status) readPins(folder string) error {
 	if err := s.readQuiet(folder); err != nil {
 		return err
 	}
-	if s.Tunnel == XDP {
-		s.Counters, err = readCounters(&maps)
+	if s.Tunnel != XDP {
+		return nil
 	}
+
+	if s.LeftToTC, err = readLeftToTC(folder); err != nil {
+		return err
+	}
+	s.Counters, err = readCounters(&maps)
 	return err
+}
+
+func readLeftToTC(folder string) (uint64, error) {
+	counter, err := ebpf.LoadPinnedMap(filepath.Join(folder, "left_to_tc"), nil)
+	if errors.Is(err, fs.ErrNotExist) { // an older version has attached its programs
+		return 0, nil
+	}
+	if err != nil {
+		return 0, fmt.Errorf("open the pinned map left_to_tc: %w", err)
+	}
+	defer counter.Close()
+
+	return sum(counter, 0)
 }

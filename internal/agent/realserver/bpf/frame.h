@@ -41,12 +41,11 @@ static __always_inline bool store(const struct frame *f, __u32 at, void *from, _
 	return !bpf_xdp_store_bytes(f->ctx, at, from, size);
 }
 
-/* resize changes the frame's length at its end. At XDP the driver's buffer limits that. */
-static __always_inline bool resize(const struct frame *f, __u32 length)
+/* first_buffer_has reports whether the first buffer holds that many bytes, up to 255. A driver may leave it empty: mlx5 does
+ * at a large MTU. */
+static __always_inline bool first_buffer_has(struct xdp_md *ctx, __u8 bytes)
 {
-	if (f->at_tc)
-		return !bpf_skb_change_tail(f->ctx, length, 0);
-	return !bpf_xdp_adjust_tail(f->ctx, length - length_of(f));
+	return (void *)(long)ctx->data + bytes <= (void *)(long)ctx->data_end;
 }
 
 /* is_gso reports whether the frame stands for many packets: GRO has verified and merged them, or a local sender has

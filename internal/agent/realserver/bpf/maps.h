@@ -25,7 +25,7 @@ enum outcome {
 	OUTCOMES,
 	/* Older versions refuse a larger outcomes map, so more_outcomes counts the rest. */
 	OUTCOME_HOLD_FRAGMENT,   /* it is kept until its packet is whole */
-	OUTCOME_DROP_REASSEMBLY, /* the whole packet does not fit into the driver's buffer */
+	OUTCOME_DROP_REASSEMBLY, /* the kernel has no memory for the whole packet */
 	MORE_OUTCOMES,
 };
 
@@ -82,6 +82,14 @@ struct {
 	__type(key, __u32);
 	__type(value, __u64);
 } more_outcomes SEC(".maps"); /* programs */
+
+/* Whole tunnel packets that got past XDP, and that TC has handled. They are in outcomes too. */
+struct {
+	__uint(type, BPF_MAP_TYPE_PERCPU_ARRAY);
+	__uint(max_entries, 1);
+	__type(key, __u32);
+	__type(value, __u64);
+} left_to_tc SEC(".maps"); /* programs */
 
 /* SYNs whose segment size was lowered. */
 struct {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
 /* Reassembling a tunnel's IPv4 packet that a router or ip_vs has fragmented (RFC 791, Section 3.2). The host can't do it,
- * because it has no tunnel to give the result to.
+ * because it has no tunnel to give the result to. It happens at TC, where a frame can grow on any driver.
  *
  * Each fragment is copied, and the one that completes the packet grows into it. Only the first one shows whether the packet
  * is for a VIP. From then on they are held; any that come earlier go to the host too, as they may be its own.
@@ -111,7 +111,8 @@ static __always_inline bool grow_into(const struct frame *f, struct iphdr *ip, s
 	ip->frag_off = 0;
 	ip->check = 0;
 	ip->check = fold(bpf_csum_diff(NULL, 0, (void *)ip, sizeof(*ip), 0));
-	return resize(f, ETH_HLEN + sizeof(*ip) + p->length) && store(f, ETH_HLEN, ip, sizeof(*ip)) &&
+	return !bpf_skb_change_tail(skb_of(f), ETH_HLEN + sizeof(*ip) + p->length, 0) &&
+	       store(f, ETH_HLEN, ip, sizeof(*ip)) &&
 	       store(f, ETH_HLEN + sizeof(*ip), p->payload, bounded(p->length));
 }
 
@@ -147,18 +148,8 @@ static __always_inline enum outcome add_fragment(const struct frame *f, bool for
 	return grow_into(f, &ip, p) ? OUTCOMES : OUTCOME_DROP_REASSEMBLY;
 }
 
-/* Global functions, so that the verifier walks through each once. */
-__noinline int reassemble_at_xdp(struct xdp_md *ctx, bool for_vip)
-{
-	return add_fragment(&(struct frame){ctx, false}, for_vip);
-}
-
-__noinline int reassemble_at_tc(struct __sk_buff *skb, bool for_vip)
+/* reassemble is a global function, so that the verifier walks through it once. */
+__noinline int reassemble(struct __sk_buff *skb, bool for_vip)
 {
 	return add_fragment(&(struct frame){skb, true}, for_vip);
-}
-
-static __always_inline enum outcome reassemble(const struct frame *f, bool for_vip)
-{
-	return f->at_tc ? reassemble_at_tc(f->ctx, for_vip) : reassemble_at_xdp(f->ctx, for_vip);
 }

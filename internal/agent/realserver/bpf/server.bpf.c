@@ -50,7 +50,7 @@ static __always_inline enum outcome admit(const struct frame *f, struct tunnel *
 	return o == OUTCOMES ? check_source(t) : o;
 }
 
-/* make_whole handles a fragment. It returns OUTCOMES once the frame and t are those of the whole packet. */
+/* make_whole handles a fragment, at TC. It returns OUTCOMES once the frame and t are those of the whole packet. */
 static __always_inline enum outcome make_whole(const struct frame *f, struct tunnel *t)
 {
 	enum outcome o;
@@ -58,54 +58,111 @@ static __always_inline enum outcome make_whole(const struct frame *f, struct tun
 	if (t->header != ETH_HLEN + sizeof(struct iphdr))
 		return OUTCOME_PASS_FRAGMENT; /* routers don't fragment IPv6 */
 	t->end = t->header + LONGEST_PAYLOAD;
-	o = reassemble(f, t->is_first && admit(f, t) == OUTCOMES);
+	o = reassemble(f->ctx, t->is_first && admit(f, t) == OUTCOMES);
 	*t = (struct tunnel){};
 	return o == OUTCOMES ? parse_outer(f, t) : o;
 }
 
-/* decapsulate changes and drops nothing until it knows that the inner packet is for a VIP. Everything that is not
- * ours passes to the host. */
-static __always_inline enum outcome decapsulate(const struct frame *f)
+/* parse_own parses the outer header. It returns OUTCOMES, or OUTCOME_PASS_FRAGMENT, if that is for this server. */
+static __always_inline enum outcome parse_own(const struct frame *f, struct tunnel *t)
 {
-	struct tunnel t = {};
-	enum outcome o;
+	enum outcome o = parse_outer(f, t);
 
-	o = parse_outer(f, &t);
 	if (o != OUTCOMES && o != OUTCOME_PASS_FRAGMENT)
 		return o;
-	if (!bpf_map_lookup_elem(&own, &t.destination))
-		return OUTCOME_PASS_NOT_OURS;
-	if (o == OUTCOME_PASS_FRAGMENT)
-		o = make_whole(f, &t);
-	if (o == OUTCOMES)
-		o = admit(f, &t);
-	if (o == OUTCOMES)
-		o = verify(f, &t);
-	if (o == OUTCOMES)
-		o = complete_checksum(f, &t);
-	if (o == OUTCOMES)
-		o = carry_ecn(f, &t);
-	if (o == OUTCOMES)
-		o = strip(f, &t);
-	return o;
+	return bpf_map_lookup_elem(&own, &t->destination) ? o : OUTCOME_PASS_NOT_OURS;
 }
 
+/* unpack turns an admitted frame into that of its inner packet. Nothing is changed before it. */
+static __always_inline enum outcome unpack(const struct frame *f, struct tunnel *t)
+{
+	enum outcome o = verify(f, t);
+
+	if (o == OUTCOMES)
+		o = complete_checksum(f, t);
+	if (o == OUTCOMES)
+		o = carry_ecn(f, t);
+	return o == OUTCOMES ? strip(f, t) : o;
+}
+
+/* XDP reads every buffer of a frame, but can cut only from the first one, and grow a frame only as far as the driver
+ * lets it. So it leaves two kinds of frames to drover_decap_rest, unchanged and uncounted: fragments, and those whose
+ * outer headers are not all in the first buffer. */
 SEC("xdp.frags")
 int drover_decap(struct xdp_md *ctx)
 {
-	enum outcome o = decapsulate(&(struct frame){ctx, false});
+	const struct frame f = { ctx, false };
+	struct tunnel t = {};
+	enum outcome o = parse_own(&f, &t);
+
+	if (o == OUTCOME_PASS_FRAGMENT)
+		return XDP_PASS;
+	if (o == OUTCOMES)
+		o = admit(&f, &t);
+	if (o == OUTCOMES && !first_buffer_has(ctx, t.inner))
+		return XDP_PASS;
+	if (o == OUTCOMES)
+		o = unpack(&f, &t);
 
 	count(o);
 	return o >= OUTCOME_DROP_SOURCE ? XDP_DROP : XDP_PASS;
 }
 
+/* decapsulate_at_tc does all the work, whatever XDP has done before. Everything that is not ours passes to the host. */
+static __always_inline enum outcome decapsulate_at_tc(struct __sk_buff *skb, bool *was_fragment)
+{
+	const struct frame f = { skb, true };
+	struct tunnel t = {};
+	enum outcome o = parse_own(&f, &t);
+
+	*was_fragment = o == OUTCOME_PASS_FRAGMENT;
+	if (*was_fragment)
+		o = make_whole(&f, &t);
+	if (o == OUTCOMES)
+		o = admit(&f, &t);
+	return o == OUTCOMES ? unpack(&f, &t) : o;
+}
+
+static __always_inline int verdict_at_tc(enum outcome o)
+{
+	return o >= OUTCOME_DROP_SOURCE ? TC_ACT_SHOT : TC_ACT_UNSPEC;
+}
+
 SEC("tc")
 int drover_decap_tc(struct __sk_buff *skb)
 {
-	enum outcome o = decapsulate(&(struct frame){skb, true});
+	bool was_fragment;
+	enum outcome o = decapsulate_at_tc(skb, &was_fragment);
 
 	count(o);
-	return o >= OUTCOME_DROP_SOURCE ? TC_ACT_SHOT : TC_ACT_UNSPEC;
+	return verdict_at_tc(o);
+}
+
+static __always_inline void count_left_to_tc(void)
+{
+	__u32 zero = 0;
+	__u64 *n = bpf_map_lookup_elem(&left_to_tc, &zero);
+
+	if (n)
+		++*n;
+}
+
+/* drover_decap_rest is drover_decap_tc for an interface at XDP. It sees all that XDP passes, and so needs no note from
+ * there: a packet that is unpacked already is for a VIP, and no tunnel ends at a VIP. */
+SEC("tc")
+int drover_decap_rest(struct __sk_buff *skb)
+{
+	bool was_fragment;
+	enum outcome o = decapsulate_at_tc(skb, &was_fragment);
+	bool passes = o >= OUTCOME_PASS_OTHER && o < OUTCOME_DROP_SOURCE;
+
+	if (passes && !was_fragment)
+		return TC_ACT_UNSPEC; /* XDP has counted it */
+
+	count(o);
+	if (!was_fragment)
+		count_left_to_tc();
+	return verdict_at_tc(o);
 }
 
 SEC("tc")
