@@ -42,6 +42,7 @@ var layers = []layer{
 	{"sys/atomicfile", nil},
 	{"sys/sleep", nil},
 	{"sys/keyring", nil},
+	{"sys/ethtool", nil},
 	{"sys/loop", nil},
 	{"sys/trackfile", nil},
 	{"sys/namespace", nil},
@@ -71,7 +72,7 @@ var layers = []layer{
 
 	{"ipvs", []string{"sys/atomicfile", "sys/sysctl", "lvs", "net/connsync"}},
 
-	{"datapath/pins", []string{"sys/namespace", "sys/rtnl", "sys/sysctl", "lvs"}},
+	{"datapath/pins", []string{"text/shell", "sys/ethtool", "sys/namespace", "sys/rtnl", "sys/sysctl", "lvs"}},
 	{"datapath/loader", nil},
 	{"datapath", []string{"sys/sleep", "text/english", "sys/atomicfile", "sys/namespace", "sys/rtnl", "sys/sysctl", "lvs", "lvs/schedule", "datapath/pins", "datapath/loader"}},
 	{"datapath/active", []string{"sys/atomicfile", "sys/namespace", "sys/sleep", "lvs", "lvs/ipvsadm", "net/connsync", "ipvs", "datapath/pins", "datapath"}},
@@ -185,5 +186,5 @@ var layers = []layer{
 	{"deploy/proof", []string{"text/shell", "deploy/site", "deploy/survey", "deploy/plan", "deploy/recipe"}},
 	{"deploy", above},
 
-	{"lab", []string{"sys/atomicfile", "sys/sleep", "sys/namespace", "sys/process", "sys/rtnl", "sys/sysctl", "lvs", "net/syncdaemon", "net/trust", "datapath/pins", "datapath", "agent/realserver"}},
+	{"lab", []string{"sys/ethtool", "sys/atomicfile", "sys/sleep", "sys/namespace", "sys/process", "sys/rtnl", "sys/sysctl", "lvs", "net/syncdaemon", "net/trust", "datapath/pins", "datapath", "agent/realserver"}},
 }

@@ -2,9 +2,10 @@ package lab
 
 import (
 	"fmt"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/sys/ethtool"
 )
 
 // An Offload is a network device feature that ethtool -K turns on or off.
@@ -18,23 +19,13 @@ const (
 
 // Set turns the offload on or off for an interface in the thread's network namespace.
 func (o Offload) Set(iface string, on bool) error {
-	value := struct{ command, data uint32 }{command: uint32(o)} // struct ethtool_value
+	var value uint32
 	if on {
-		value.data = 1
+		value = 1
 	}
-	request := struct { // struct ifreq
-		name [unix.IFNAMSIZ]byte
-		data unsafe.Pointer
-		_    [16]byte
-	}{data: unsafe.Pointer(&value)}
-	copy(request.name[:unix.IFNAMSIZ-1], iface)
-	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
+
+	if err := ethtool.Set(iface, uint32(o), value); err != nil {
 		return fmt.Errorf("set offload %#x of %s: %w", o, iface, err)
-	}
-	defer unix.Close(fd)
-	if _, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(fd), unix.SIOCETHTOOL, uintptr(unsafe.Pointer(&request))); errno != 0 {
-		return fmt.Errorf("set offload %#x of %s: %w", o, iface, errno)
 	}
 	return nil
 }

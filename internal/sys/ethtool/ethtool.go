@@ -1,0 +1,82 @@
+// Package ethtool reads and changes a few settings of the network devices in the calling thread's namespace, as
+// ethtool(8) does. The structures are those of linux/ethtool.h.
+package ethtool
+
+import (
+	"fmt"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+)
+
+// flagLRO is ETH_FLAG_LRO.
+const flagLRO = 1 << 15
+
+// value is struct ethtool_value.
+type value struct{ command, data uint32 }
+
+// Set runs a command that takes one number, such as unix.ETHTOOL_SGRO.
+func Set(device string, command, data uint32) error {
+	return call(device, unsafe.Pointer(&value{command, data}))
+}
+
+// LRO reports whether large receive offload is on.
+func LRO(device string) (bool, error) {
+	flags, err := readFlags(device)
+	return flags&flagLRO != 0, err
+}
+
+// SetLRO turns large receive offload on or off. The kernel may accept the request and change nothing.
+func SetLRO(device string, on bool) error {
+	flags, err := readFlags(device)
+	if err != nil {
+		return err
+	}
+
+	flags &^= flagLRO
+	if on {
+		flags |= flagLRO
+	}
+	return Set(device, unix.ETHTOOL_SFLAGS, flags)
+}
+
+func readFlags(device string) (uint32, error) {
+	flags := value{command: unix.ETHTOOL_GFLAGS}
+	err := call(device, unsafe.Pointer(&flags))
+	return flags.data, err
+}
+
+// Channels counts a device's queues by their kind.
+type Channels struct{ RX, TX, Other, Combined uint32 }
+
+// ReadChannels returns how many queues a device can have, and how many it has.
+func ReadChannels(device string) (most, current Channels, err error) {
+	channels := struct { // struct ethtool_channels
+		command       uint32
+		most, current Channels
+	}{command: unix.ETHTOOL_GCHANNELS}
+
+	err = call(device, unsafe.Pointer(&channels))
+	return channels.most, channels.current, err
+}
+
+func call(device string, data unsafe.Pointer) error {
+	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+	if err != nil {
+		return fmt.Errorf("open a socket: %w", err)
+	}
+	defer unix.Close(fd)
+
+	request := struct { // struct ifreq
+		name [unix.IFNAMSIZ]byte
+		data unsafe.Pointer
+		_    [16]byte
+	}{data: data}
+	copy(request.name[:unix.IFNAMSIZ-1], device)
+
+	_, _, errno := unix.Syscall(unix.SYS_IOCTL, uintptr(fd), unix.SIOCETHTOOL, uintptr(unsafe.Pointer(&request)))
+	if errno != 0 {
+		return errno
+	}
+	return nil
+}
