@@ -73,7 +73,7 @@ func (c *deviceChanges) compareIngress(m *directorMaps, devices *pins.Devices, a
 			continue
 		}
 		if attached.at(index, pins.XDP) {
-			seenAs = append(seenAs, devices.BondPorts(index)...)
+			seenAs = append(seenAs, devices.XDPPorts(index)...)
 			for _, port := range seenAs {
 				ports[uint32(port)] = uint32(index)
 			}

@@ -81,7 +81,7 @@ func (f folder) pinNames() ([]string, error) {
 }
 
 func isMapPin(name string) bool {
-	others := []string{programPrefix, pins.LinkPrefix, pins.HookPrefix, nextPrefix}
+	others := []string{programPrefix, pins.LinkPrefix, pins.HookPrefix, pins.RelayPrefix, nextPrefix}
 	return !slices.ContainsFunc(others, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
 }
 

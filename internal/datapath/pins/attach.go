@@ -6,9 +6,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/cilium/ebpf"
 	"github.com/cilium/ebpf/link"
+	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 )
 
@@ -21,7 +23,7 @@ func (f Folder) AttachNative(program *ebpf.Program, to Interface) error {
 	}
 	for pin, i := range attached {
 		if i.Index == to.Index {
-			return UpdateLink(pin, program)
+			return AttachNative(program, to, pin)
 		}
 	}
 	pin := f.Pin(LinkName(to.Name))
@@ -56,32 +58,108 @@ func DetachProgram(pin string) error {
 		return fmt.Errorf("open the pinned link %s: %w", filepath.Base(pin), err)
 	}
 	defer l.Close()
+
+	announceDetach(pin)
 	if err := l.Detach(); err != nil && !errors.Is(err, unix.ENOLINK) { // its interface is gone
 		return fmt.Errorf("detach %s: %w", filepath.Base(pin), err)
 	}
-	if err := os.Remove(pin); err != nil {
+
+	if err := errors.Join(os.Remove(pin), dropRelay(pin)); err != nil {
 		return fmt.Errorf("unpin %s: %w", filepath.Base(pin), err)
 	}
 	return nil
 }
 
+// announceDetach announces the reset that detaching a pinned link may cause.
+func announceDetach(pin string) {
+	if !strings.HasPrefix(filepath.Base(pin), LinkPrefix) {
+		return
+	}
+
+	index, _, _ := LinkTarget(pin) // after an error, the index is 0
+	if devices, err := devicesIfPhysical(index); err == nil {
+		devices.AnnounceReset(index, "detaching XDP from")
+	}
+}
+
+// devicesIfPhysical is ReadDevices, but returns no devices if this interface has no card. A host may have thousands of
+// virtual interfaces, and to list them all for each one would take minutes.
+func devicesIfPhysical(index int) (*Devices, error) {
+	device, err := netlink.LinkByIndex(index)
+	if err != nil {
+		return nil, fmt.Errorf("look up interface %d: %w", index, err)
+	}
+	if !isCard(device) && device.Type() != "bond" {
+		return newDevices(nil, nil), nil
+	}
+	return ReadDevices()
+}
+
 // ErrDriverRefuses means that a driver has no XDP support, or won't run the program with the device's current settings.
 var ErrDriverRefuses = errors.New("the driver refuses XDP")
 
-// AttachNative attaches an XDP program in driver mode, and pins the link. If the link exists, its program is replaced
-// atomically. Errors: *ForeignProgramError, ErrDriverRefuses.
+// A RefusalError is ErrDriverRefuses with the driver's reason.
+type RefusalError struct {
+	Interface string
+	Said      error // an errno, followed by the driver's message if it gave one
+}
+
+// Error names the interface and quotes the driver.
+func (e *RefusalError) Error() string {
+	return fmt.Sprintf("%s: %v (%v)", e.Interface, ErrDriverRefuses, e.Said)
+}
+
+// Unwrap returns ErrDriverRefuses and the driver's error.
+func (e *RefusalError) Unwrap() []error { return []error{ErrDriverRefuses, e.Said} }
+
+// AttachNative attaches an XDP program in driver mode, and pins the link. That may reset a card's link, so it calls
+// Announce, and waits for the carrier afterwards. If the link exists, its program is replaced atomically, without a reset.
+// Errors: *ForeignProgramError, *RefusalError.
 func AttachNative(program *ebpf.Program, to Interface, pin string) error {
-	if reused, err := reuseLink(pin, to.Index, program); reused || err != nil {
+	devices, err := devicesIfPhysical(to.Index)
+	if err != nil {
 		return err
 	}
-	if err := refuseForeign(to.Index); err != nil {
+	return devices.attachNative(program, to, pin)
+}
+
+func (d *Devices) attachNative(program *ebpf.Program, to Interface, pin string) error {
+	linked, err := isLinkOn(pin, to.Index)
+	if err != nil {
 		return err
 	}
+
+	attach := func(p *ebpf.Program) error { return UpdateLink(pin, p) }
+	if linked {
+		if relayed, err := updateRelay(pin, program); relayed || err != nil {
+			return err
+		}
+	} else {
+		if err := refuseForeign(to.Index); err != nil {
+			return err
+		}
+		attach = func(p *ebpf.Program) error { return newXDPLink(p, to, pin) }
+	}
+	attachWithReset := func(p *ebpf.Program) error {
+		return d.withReset(to.Index, "attaching XDP to", func() error { return attach(p) })
+	}
+
+	switch {
+	case d.hasDriver(to.Index, restartingDrivers...):
+		return withRelay(program, pin, attachWithReset)
+	case linked:
+		return attach(program)
+	}
+	return attachWithReset(program)
+}
+
+func newXDPLink(program *ebpf.Program, to Interface, pin string) error {
 	l, err := link.AttachXDP(link.XDPOptions{Program: program, Interface: to.Index, Flags: link.XDPDriverMode})
 	if err != nil {
-		return fmt.Errorf("%s: %w (%w)", to.Name, ErrDriverRefuses, refusal(program, to.Index, unix.XDP_FLAGS_DRV_MODE, err))
+		return &RefusalError{to.Name, refusal(program, to.Index, unix.XDP_FLAGS_DRV_MODE, err)}
 	}
 	defer l.Close() // the pin keeps it; without a pin this detaches
+
 	if err := l.Pin(pin); err != nil {
 		return fmt.Errorf("pin the link of %s: %w", to.Name, err)
 	}

@@ -2,9 +2,6 @@ package pins
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
-	"slices"
 
 	"github.com/vishvananda/netlink"
 
@@ -16,8 +13,11 @@ type Devices struct {
 	All      []netlink.Link
 	ByIndex  map[int]netlink.Link
 	byName   map[string]int
+	ports    map[int][]int          // by the index of their master
+	trunks   map[int]bool           // the parents of VLANs
 	features map[int]driverFeatures // nil: the kernel does not say
 	buses    string                 // sysfs's folder of buses
+	settings settings
 }
 
 // ReadDevices lists the devices of the calling thread's network namespace.
@@ -31,11 +31,29 @@ func ReadDevices() (*Devices, error) {
 }
 
 func newDevices(all []netlink.Link, features map[int]driverFeatures) *Devices {
-	d := &Devices{All: all, ByIndex: map[int]netlink.Link{}, byName: map[string]int{}, features: features, buses: "/sys/bus"}
+	d := &Devices{
+		All:      all,
+		ByIndex:  map[int]netlink.Link{},
+		byName:   map[string]int{},
+		ports:    map[int][]int{},
+		trunks:   map[int]bool{},
+		features: features,
+		buses:    "/sys/bus",
+		settings: kernelSettings,
+	}
+
 	for _, device := range all {
-		d.ByIndex[device.Attrs().Index] = device
-		for _, name := range append([]string{device.Attrs().Name}, device.Attrs().AltNames...) {
-			d.byName[name] = device.Attrs().Index
+		a := device.Attrs()
+		d.ByIndex[a.Index] = device
+		for _, name := range append([]string{a.Name}, a.AltNames...) {
+			d.byName[name] = a.Index
+		}
+
+		if a.MasterIndex != 0 {
+			d.ports[a.MasterIndex] = append(d.ports[a.MasterIndex], a.Index)
+		}
+		if device.Type() == "vlan" {
+			d.trunks[parentOf(device)] = true
 		}
 	}
 	return d
@@ -54,8 +72,10 @@ func (d *Devices) Choose(index int) Reason {
 		return DriverLacksXDP
 	case d.CarriesVLANs(index):
 		return CarriesVLANs
-	case slices.ContainsFunc(append(d.BondPorts(index), index), d.isVMXNet3):
+	case d.hasDriver(index, driverVMXNet3):
 		return DriverUnsafe
+	case d.hidesHeaders(index):
+		return HidesHeaders
 	}
 	return DriverHasXDP
 }
@@ -70,48 +90,6 @@ func (d *Devices) ChooseOr(index int, asked Hook) Reason {
 		return AskedForXDP
 	}
 	return d.Choose(index)
-}
-
-// isVMXNet3 reports whether a device is VMware's card, whose XDP is reported to send frames of the wrong size before
-// Linux 6.6.89 and 6.12.26. Distributions backport fixes, so the kernel's version would not settle it.
-func (d *Devices) isVMXNet3(index int) bool {
-	a := d.ByIndex[index].Attrs()
-	driver, err := os.Readlink(filepath.Join(d.buses, a.ParentDevBus, "devices", a.ParentDev, "driver"))
-	return err == nil && filepath.Base(driver) == "vmxnet3"
-}
-
-// IsPhysical reports whether a device sits on a hardware bus, or is a bond of such devices. Those receive single frames
-// with complete checksums. A virtual device may receive several frames as one packet, or an unfinished checksum, and
-// XDP can't see either.
-func (d *Devices) IsPhysical(index int) bool {
-	if d.isBond(index) {
-		ports := d.BondPorts(index)
-		return len(ports) > 0 && !slices.ContainsFunc(ports, func(port int) bool { return !d.IsPhysical(port) })
-	}
-	return d.ByIndex[index] != nil && d.ByIndex[index].Attrs().ParentDev != ""
-}
-
-func (d *Devices) isBond(index int) bool {
-	return d.ByIndex[index] != nil && d.ByIndex[index].Type() == "bond"
-}
-
-// BondPorts returns the indexes of a bond's ports, and none for other devices.
-func (d *Devices) BondPorts(index int) (ports []int) {
-	for _, device := range d.All {
-		if device.Attrs().MasterIndex == index && d.isBond(index) {
-			ports = append(ports, device.Attrs().Index)
-		}
-	}
-	return ports
-}
-
-// CarriesVLANs reports whether a device has a VLAN device on top of it. NICs strip the tag before XDP runs,
-// so XDP would mistake the VLAN's packets for untagged ones.
-func (d *Devices) CarriesVLANs(index int) bool {
-	return slices.ContainsFunc(d.All, func(over netlink.Link) bool {
-		parentIsHere := over.Attrs().NetNsID < 0
-		return over.Type() == "vlan" && over.Attrs().ParentIndex == index && parentIsHere
-	})
 }
 
 // AcceptsRedirects reports whether a driver, as currently configured, sends the frames that XDP redirects to it. If the
@@ -136,6 +114,9 @@ func (d *Devices) Interface(index int, why Reason) Interface {
 	return i
 }
 
+// Exists reports whether a device has this index.
+func (d *Devices) Exists(index int) bool { return d.ByIndex[index] != nil }
+
 // HasEthernet reports whether a device's packets begin with an Ethernet header.
 func (d *Devices) HasEthernet(index int) bool {
 	return d.ByIndex[index] != nil && d.ByIndex[index].Attrs().EncapType == "ether"
@@ -159,12 +140,4 @@ func (d *Devices) Receivers(interfaces []Interface) (receivers []Interface, warn
 		receivers = append(receivers, Interface{Name: top.Name, Index: top.Index})
 	}
 	return receivers, warnings, nil
-}
-
-func (d *Devices) top(device netlink.Link) netlink.Link {
-	master := d.ByIndex[device.Attrs().MasterIndex]
-	if master == nil || !slices.Contains([]string{"bridge", "bond", "team"}, master.Type()) {
-		return device
-	}
-	return d.top(master)
 }

@@ -40,7 +40,7 @@ func (d *Devices) Receiver(index int) int { return d.top(d.ByIndex[index]).Attrs
 // CanAttach reports whether an interface is ready for a hook: it is up and has Ethernet headers. A bond also needs a
 // port, which decides between XDP and TC.
 func (d *Devices) CanAttach(index int) bool {
-	return d.HasEthernet(index) && d.ByIndex[index].Attrs().Flags&net.FlagUp != 0 && (!d.isBond(index) || len(d.BondPorts(index)) > 0)
+	return d.HasEthernet(index) && d.ByIndex[index].Attrs().Flags&net.FlagUp != 0 && (!d.isBond(index) || len(d.ports[index]) > 0)
 }
 
 // Receiving returns the interfaces that can be the first to receive packets from clients and servers.

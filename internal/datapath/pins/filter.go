@@ -23,9 +23,6 @@ var ErrIngressQdisc = errors.New(`its qdisc "ingress" has no egress hook: replac
 func AddTCFilter(h TCHook) error { return addFilter(h, unix.ETH_P_ALL) }
 
 func addFilter(h TCHook, protocol uint16) error {
-	if err := ensureClsact(h); err != nil {
-		return err
-	}
 	present, err := listFilters(h.To.Index, h.parent())
 	if err != nil {
 		return err
@@ -39,6 +36,10 @@ func addFilter(h TCHook, protocol uint16) error {
 			filter.Priority, filter.Handle = f.Attrs().Priority, f.Attrs().Handle
 			return netlink.FilterReplace(filter)
 		}
+	}
+
+	if err := ensureClsact(h); err != nil {
+		return err
 	}
 	filter.Priority = h.choosePriority(present)
 	for range 64 {

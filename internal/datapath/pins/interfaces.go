@@ -21,6 +21,14 @@ type Interface struct {
 	Hook  Hook   `json:"hook,omitempty"`  // xdp | tc
 	Why   string `json:"why,omitempty"`   // the reason for that hook
 	Asked bool   `json:"asked,omitempty"` // the user chose the hook
+
+	// Only a status has the rest.
+
+	Detail string   `json:"detail,omitempty"` // what the driver objects to, in its own words if it has any
+	Remedy []string `json:"remedy,omitempty"` // the commands that would give it XDP
+	// The hook that carries the traffic. It is tc, although Hook is xdp, while TC does what the driver fails to do.
+	EffectiveHook Hook   `json:"effective_hook,omitempty"`
+	EffectiveWhy  string `json:"effective_why,omitempty"` // the reason for that hook
 }
 
 // ErrNoInterface says that there is nothing to attach to.
@@ -50,9 +58,10 @@ func DirectorInterfaces(named []string) ([]Interface, error) {
 		return nil, err
 	}
 	var chosen []Interface
-	addressed := devices.Addressed(addresses)
+	addressed := slices.Sorted(slices.Values(devices.Addressed(addresses)))
 	for _, device := range links {
-		if a := device.Attrs(); slices.Contains(addressed, a.Index) {
+		a := device.Attrs()
+		if _, found := slices.BinarySearch(addressed, a.Index); found {
 			chosen = append(chosen, Interface{Name: a.Name, Index: a.Index})
 		}
 	}

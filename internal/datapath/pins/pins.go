@@ -53,6 +53,9 @@ func (f Folder) StatePath() string { return filepath.Join(StateFolder(), f.name(
 // with the folder.
 func (f Folder) RosterPath() string { return filepath.Join(StateFolder(), f.name()+".interfaces") }
 
+// CardsPath returns the path of the JSON file with notes about network cards. The file is removed with the folder.
+func (f Folder) CardsPath() string { return filepath.Join(StateFolder(), f.name()+".cards") }
+
 // Pin returns the path of the pinned map, program or link with the given name.
 func (f Folder) Pin(name string) string { return filepath.Join(f.Path(), name) }
 
@@ -90,7 +93,7 @@ func (f Folder) Remove() error {
 	if err := os.RemoveAll(f.Path()); err != nil {
 		return fmt.Errorf("unpin the data path: %w", err)
 	}
-	for _, path := range []string{f.StatePath(), f.RosterPath()} {
+	for _, path := range []string{f.StatePath(), f.RosterPath(), f.CardsPath()} {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("remove the saved settings: %w", err)
 		}

@@ -28,6 +28,8 @@ const (
 	DriverUnsafe
 	NotNamed
 	XDPNotLoaded
+	HidesHeaders
+	AvoidsReset
 )
 
 var reasonTexts = map[Reason]string{
@@ -44,6 +46,8 @@ var reasonTexts = map[Reason]string{
 	DriverUnsafe:   "XDP on vmxnet3 may send frames of the wrong size",
 	NotNamed:       "a service needs it, and you did not name it",
 	XDPNotLoaded:   "the programs for XDP are not loaded",
+	HidesHeaders:   "its driver hides the headers from XDP at this MTU",
+	AvoidsReset:    "attaching XDP may reset its link",
 }
 
 // String returns the reason as a clause that completes "eth0 uses TC, because".

@@ -43,9 +43,14 @@ func (h TCHook) attachType() ebpf.AttachType {
 }
 
 func attachTCX(h TCHook, pin string) error {
-	if reused, err := reuseLink(pin, h.To.Index, h.Program); reused || err != nil {
+	linked, err := isLinkOn(pin, h.To.Index)
+	if err != nil {
 		return err
 	}
+	if linked {
+		return UpdateLink(pin, h.Program)
+	}
+
 	options := link.TCXOptions{Interface: h.To.Index, Program: h.Program, Attach: h.attachType()}
 	if index, _, _ := LinkTarget(h.After.Pin); index == h.To.Index {
 		before, err := link.LoadPinnedLink(h.After.Pin, nil)
@@ -65,9 +70,8 @@ func attachTCX(h TCHook, pin string) error {
 	return l.Pin(pin)
 }
 
-// reuseLink replaces the program of a pinned link if the link is on the given interface, and reports whether it did. A
-// link on another interface is removed.
-func reuseLink(pin string, index int, program *ebpf.Program) (bool, error) {
+// isLinkOn reports whether a pinned link is on the given interface. It removes a link that is on another.
+func isLinkOn(pin string, index int) (bool, error) {
 	target, _, err := LinkTarget(pin)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -77,5 +81,5 @@ func reuseLink(pin string, index int, program *ebpf.Program) (bool, error) {
 	case target != index:
 		return false, DetachProgram(pin)
 	}
-	return true, UpdateLink(pin, program)
+	return true, nil
 }

@@ -1,0 +1,58 @@
+package pins
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/vishvananda/netlink"
+)
+
+// The drivers that need a rule of their own. docs/guide/devices.md lists what each gets.
+const (
+	// Before Linux 6.6.89 and 6.12.26, its XDP is reported to send frames of the wrong size. Distributions backport
+	// fixes, so the kernel's version would not settle it.
+	driverVMXNet3 = "vmxnet3"
+	// Above singleBufferMTU, it shows XDP an empty first buffer (mlx5e_skb_from_cqe_mpwrq_nonlinear).
+	driverMLX5 = "mlx5_core"
+	// These two need half of their queues for XDP. ena says that it has no XDP until then, and above singleBufferMTU.
+	driverENA = "ena"
+	driverGVE = "gve"
+	// It refuses XDP with SR-IOV, and above ixgbeCPUs.
+	driverIXGBE = "ixgbe"
+)
+
+// ixgbeCPUs is the most possible CPUs with which ixgbe runs XDP (ixgbe_xdp_setup).
+const ixgbeCPUs = 128
+
+// restartingDrivers close and open the card even to replace one XDP program by another (bnxt_xdp_set, qede_xdp_set).
+var restartingDrivers = []string{"bnxt_en", "qede"}
+
+// singleBufferMTU returns the largest MTU whose frames fit a page, together with XDP's headroom and the kernel's own data.
+func singleBufferMTU() int { return os.Getpagesize() - 598 }
+
+// busFolder returns a card's folder in sysfs. Unlike /sys/class/net, it is the same in every network namespace.
+func (d *Devices) busFolder(card netlink.Link) string {
+	return filepath.Join(d.buses, card.Attrs().ParentDevBus, "devices", card.Attrs().ParentDev)
+}
+
+// driverOf returns the name of a card's driver, or "" if sysfs does not say.
+func (d *Devices) driverOf(card netlink.Link) string {
+	driver, err := os.Readlink(filepath.Join(d.busFolder(card), "driver"))
+	if err != nil {
+		return ""
+	}
+	return filepath.Base(driver)
+}
+
+// hasDriver reports whether any of an interface's cards has one of these drivers.
+func (d *Devices) hasDriver(index int, drivers ...string) bool {
+	return slices.ContainsFunc(d.Cards(index), func(card netlink.Link) bool {
+		return slices.Contains(drivers, d.driverOf(card))
+	})
+}
+
+// hidesHeaders reports whether an interface's driver is known to keep the headers of all frames from XDP.
+func (d *Devices) hidesHeaders(index int) bool {
+	return d.ByIndex[index].Attrs().MTU > singleBufferMTU() && d.hasDriver(index, driverMLX5)
+}
