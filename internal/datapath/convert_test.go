@@ -84,11 +84,11 @@ func TestSlowUpgradeConvertsDevices(t *testing.T) {
 	if diff := cmp.Diff(directorDevice{Ifindex: index, Flags: 3, Mtu: 1400}, got); diff != "" {
 		t.Errorf("row 7 (-want +got):\n%s", diff)
 	}
-	rows, err := deviceRows(maps)
+	rows, err := readDevices(maps.Devices)
 	must.NoError(t, err)
-	for _, name := range []string{frontName, backName} {
-		if row, ok := rows.of(uint32(links.Device(t, name).Attrs().Index)); !ok || row == 7 || rows[row] == 0 {
-			t.Errorf("%s has row %d, %v", name, row, ok)
+	for row, name := range map[uint32]string{1: frontName, 2: backName} {
+		if int(rows[row].Ifindex) != links.Device(t, name).Attrs().Index {
+			t.Errorf("row %d is not that of %s: %+v", row, name, rows)
 		}
 	}
 	d.whole("devices converted")

@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 
 	"github.com/cilium/ebpf"
-	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
@@ -15,42 +14,59 @@ import (
 // deviceChanges lists the writes that would bring the device maps in line with the actual interfaces. It is usually
 // empty, and then the caller needs no lock.
 type deviceChanges struct {
-	actual []directorDevice // the current rows of the devices map
-	rows   map[uint32]directorDevice
-	macs   map[uint32]uint64 // by interface index
-	ports  map[uint32]uint32 // the desired content of xdp_ports; nil: no change
+	actual deviceRows // what the devices map has
+	faults cardFaults
+
+	freed     []uint32 // rows
+	goneCards []uint32 // interface indexes
+	rows      deviceRows
+	macs      map[uint32]uint64 // by interface index
+	ports     map[uint32]uint32 // the desired content of xdp_ports; nil: no change
 }
 
-func newDeviceChanges(is []directorDevice) *deviceChanges {
-	return &deviceChanges{actual: is, rows: map[uint32]directorDevice{}, macs: map[uint32]uint64{}}
-}
-
-// readDevices returns all rows of the devices map.
-func readDevices(maps *directorMaps) ([]directorDevice, error) {
-	keys := make([]uint32, maps.Devices.MaxEntries())
-	rows := make([]directorDevice, len(keys))
-	var cursor ebpf.MapBatchCursor
-	n, err := maps.Devices.BatchLookup(&cursor, keys, rows, nil)
-	if err != nil && !errors.Is(err, ebpf.ErrKeyNotExist) || n != len(rows) {
-		return nil, fmt.Errorf("read devices: %d of %d rows: %w", n, len(rows), err)
+// readDeviceChanges returns an empty list of changes to the maps as they are.
+func readDeviceChanges(m *directorMaps) (*deviceChanges, error) {
+	actual, err := readDevices(m.Devices)
+	if err != nil {
+		return nil, err
 	}
-	return rows, nil
+
+	faults, err := readCardFaults(m.Cards)
+	if err != nil {
+		return nil, err
+	}
+	return &deviceChanges{actual: actual, faults: faults, rows: deviceRows{}, macs: map[uint32]uint64{}}, nil
 }
 
-// freeGone frees the rows of the devices map whose interfaces no longer exist. The BPF programs allocate a row for every
+// freeGone frees what the maps have for interfaces that no longer exist. The BPF programs allocate a row for every
 // interface that a route leads to. A cached next hop that still refers to a freed row is looked up again within 200 ms
 // (HOP_REFRESH).
-func (c *deviceChanges) freeGone(all []netlink.Link) deviceIndexes {
-	exists := map[uint32]bool{0: true}
-	for _, device := range all {
-		exists[uint32(device.Attrs().Index)] = true
-	}
-	rows := make(deviceIndexes, len(c.actual))
+func (c *deviceChanges) freeGone(devices *pins.Devices) {
 	for row, d := range c.actual {
-		if exists[d.Ifindex] {
-			rows[row] = d.Ifindex
-		} else {
-			c.rows[uint32(row)] = directorDevice{}
+		if !devices.Exists(int(d.Ifindex)) {
+			c.freed = append(c.freed, row)
+			delete(c.actual, row)
+		}
+	}
+
+	for index := range c.faults {
+		if !devices.Exists(int(index)) {
+			c.goneCards = append(c.goneCards, index)
+		}
+	}
+}
+
+// withRowsFor returns the rows in use, and a new one for each of these interfaces that has none.
+func (c *deviceChanges) withRowsFor(indexes []int, devices *pins.Devices) deviceRows {
+	hasRow := map[int]bool{}
+	for _, d := range c.actual {
+		hasRow[int(d.Ifindex)] = true
+	}
+
+	rows := maps.Clone(c.actual)
+	for _, index := range indexes {
+		if !hasRow[index] && devices.Exists(index) {
+			rows.reserve(uint32(index))
 		}
 	}
 	return rows
@@ -63,10 +79,11 @@ func (c *deviceChanges) describe(row uint32, d directorDevice) {
 }
 
 // compareIngress records the updates that two BPF maps need. ingress_macs holds the MAC of each attached interface.
-// xdp_ports maps the interface index that XDP sees to the attached interface's index. Both also cover the ports of a bond
-// that uses XDP, because XDP sees the port's index, not the bond's.
+// xdp_ports maps the interface index that XDP sees to the attached interface's index. Both also cover the ports of an
+// interface that uses XDP, because XDP sees a port's index.
 func (c *deviceChanges) compareIngress(m *directorMaps, devices *pins.Devices, attached ifaceHooks) error {
 	ports := map[uint32]uint32{}
+	virtual := virtualMACFlags(devices.All)
 	for index := range attached {
 		device, seenAs := devices.ByIndex[index], []int{index}
 		if device == nil {
@@ -79,7 +96,7 @@ func (c *deviceChanges) compareIngress(m *directorMaps, devices *pins.Devices, a
 			}
 		}
 		for _, port := range seenAs {
-			if err := c.setMAC(m, uint32(port), macWord(device.Attrs().HardwareAddr)|virtualMACFlag(devices.All, index)); err != nil {
+			if err := c.setMAC(m, uint32(port), macWord(device.Attrs().HardwareAddr)|virtual[index]); err != nil {
 				return err
 			}
 		}
@@ -106,15 +123,20 @@ func (c *deviceChanges) setMAC(maps *directorMaps, index uint32, mac uint64) err
 }
 
 func (c *deviceChanges) empty() bool {
-	return len(c.rows)+len(c.macs) == 0 && c.ports == nil
+	return len(c.freed)+len(c.goneCards)+len(c.rows)+len(c.macs) == 0 && c.ports == nil
 }
 
 func (c *deviceChanges) write(maps *directorMaps) error {
-	for row, d := range c.rows {
-		if err := maps.Devices.Put(row, d); err != nil {
-			return fmt.Errorf("describe interface %d: %w", d.Ifindex, err)
+	if err := c.writeRows(maps.Devices); err != nil {
+		return err
+	}
+
+	for _, index := range c.goneCards {
+		if err := maps.Cards.Delete(index); err != nil {
+			return fmt.Errorf("forget interface %d: %w", index, err)
 		}
 	}
+
 	for index, mac := range c.macs {
 		if err := maps.IngressMacs.Put(index, mac); err != nil {
 			return fmt.Errorf("describe interface %d: %w", index, err)
@@ -124,6 +146,21 @@ func (c *deviceChanges) write(maps *directorMaps) error {
 		return nil
 	}
 	return c.writePorts(maps)
+}
+
+func (c *deviceChanges) writeRows(devices *ebpf.Map) error {
+	all, err := mapArray[directorDevice](devices)
+	if err != nil {
+		return err
+	}
+
+	for _, row := range c.freed {
+		storeDevice(all.at(row), directorDevice{})
+	}
+	for row, d := range c.rows {
+		storeDevice(all.at(row), d)
+	}
+	return all.close()
 }
 
 func (c *deviceChanges) writePorts(maps *directorMaps) error {

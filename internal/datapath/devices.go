@@ -2,18 +2,10 @@ package datapath
 
 import (
 	"net"
-	"slices"
 
 	"github.com/vishvananda/netlink"
-	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
-)
-
-// Flags of a device: DEVICE_* in bpf/types.h.
-const (
-	deviceTX    = 1
-	deviceTakes = 4
 )
 
 // maxIngress is the size of the map ingress_macs, which holds the attached interfaces' MACs by interface index. The BPF
@@ -36,27 +28,27 @@ func describeDevices(maps *directorMaps, attached ifaceHooks) error {
 
 // compareDevices returns the differences between the device maps and the actual interfaces.
 func compareDevices(maps *directorMaps, devices *pins.Devices, attached ifaceHooks) (*deviceChanges, error) {
-	rows, err := readDevices(maps)
+	changes, err := readDeviceChanges(maps)
 	if err != nil {
 		return nil, err
 	}
-	changes := newDeviceChanges(rows)
-	indexes := changes.freeGone(devices.All)
-	for _, i := range attached.interfaces(devices) {
-		indexes.of(uint32(i.Index)) // if the table is full, the programs count what they must drop
-	}
-	for row, index := range indexes {
-		device, d := devices.ByIndex[int(index)], rows[row]
-		if device == nil {
-			continue
+	changes.freeGone(devices)
+
+	desired := changes.withRowsFor(attached.indexes(), devices)
+	for row, d := range desired {
+		index := int(d.Ifindex)
+		if attached[index] != 0 { // the programs have described the others, which routes lead to
+			d = newDevice(devices.ByIndex[index])
 		}
-		if attached[int(index)] != 0 { // the programs have described the others, which routes lead to
-			d = newDevice(device)
-		}
-		if d.Flags &^= deviceTakes; acceptsRedirects(devices, attached, int(index)) && !hasRefused(maps, index) {
+
+		d.Flags &^= deviceTakes | deviceHasPorts
+		if acceptsRedirects(devices, attached, index) {
 			d.Flags |= deviceTakes
 		}
-		changes.describe(uint32(row), d)
+		if attached.at(index, pins.XDP) && len(devices.XDPPorts(index)) > 0 {
+			d.Flags |= deviceHasPorts
+		}
+		changes.describe(row, d)
 	}
 	return changes, changes.compareIngress(maps, devices, attached)
 }
@@ -69,40 +61,6 @@ func acceptsRedirects(devices *pins.Devices, attached ifaceHooks, index int) boo
 		return false
 	}
 	return (devices.IsPhysical(index) || attached[index] == pins.AskedForXDP) && devices.AcceptsRedirects(index)
-}
-
-// hasRefused reports whether a device has already refused a frame that XDP redirected to it. Trying again
-// would lose another packet.
-func hasRefused(maps *directorMaps, index uint32) bool {
-	var packets uint64
-	return slices.ContainsFunc([]unix.Errno{unix.EOPNOTSUPP, unix.ENXIO}, func(errno unix.Errno) bool {
-		return maps.Refusals.Lookup(directorRefusal{Ifindex: index, Error: uint32(errno)}, &packets) == nil
-	})
-}
-
-// deviceIndexes holds the interface index for each row of the devices map, or 0 for a free row.
-type deviceIndexes []uint32
-
-func deviceRows(maps *directorMaps) (deviceIndexes, error) {
-	devices, err := readDevices(maps)
-	rows := make(deviceIndexes, len(devices))
-	for row, d := range devices {
-		rows[row] = d.Ifindex
-	}
-	return rows, err
-}
-
-// of returns the row of an interface, allocating a free one if needed. Row 0 is reserved.
-func (rows deviceIndexes) of(index uint32) (row uint32, ok bool) {
-	for _, wanted := range []uint32{index, 0} {
-		for row := 1; row < len(rows); row++ {
-			if rows[row] == wanted {
-				rows[row] = index
-				return uint32(row), true
-			}
-		}
-	}
-	return 0, false
 }
 
 func newDevice(device netlink.Link) directorDevice {

@@ -196,6 +196,30 @@ type directorBucketOfTokens struct {
 	Filled uint32
 }
 
+type directorCard struct {
+	_  structs.HostLayout
+	Tx struct {
+		_      structs.HostLayout
+		Began  uint32
+		Length uint32
+		Error  uint32
+	}
+	RedirectsTo struct {
+		_      structs.HostLayout
+		Began  uint32
+		Length uint32
+		Error  uint32
+	}
+	Redirects struct {
+		_      structs.HostLayout
+		Began  uint32
+		Length uint32
+		Error  uint32
+	}
+	Stalled uint32
+	Missed  uint32
+}
+
 type directorChunk struct {
 	_    structs.HostLayout
 	Word [8]uint64
@@ -340,6 +364,14 @@ type directorEvent struct {
 	Kept   uint32
 	Frame  [2048]uint8
 }
+
+type directorFailure uint32
+
+const (
+	directorFailureFAILED_TX          directorFailure = 0
+	directorFailureFAILED_REDIRECT_TO directorFailure = 1
+	directorFailureFAILED_REDIRECT    directorFailure = 2
+)
 
 type directorForeignMac struct {
 	_    structs.HostLayout
@@ -747,6 +779,12 @@ type directorRates struct {
 	Pad     uint32
 }
 
+type directorReceipt struct {
+	_      structs.HostLayout
+	Flow   uint32
+	Issued uint32
+}
+
 type directorRecorder struct {
 	_       structs.HostLayout
 	Written uint64
@@ -889,6 +927,15 @@ type directorSecond struct {
 	_      structs.HostLayout
 	Second uint32
 	Count  uint32
+}
+
+type directorSending struct {
+	_       structs.HostLayout
+	Ifindex uint32
+	Failure uint32
+	Error   uint32
+	Sent    uint32
+	Dropped uint32
 }
 
 type directorService struct {
@@ -1065,6 +1112,18 @@ type directorTimerValue struct {
 	}
 }
 
+type directorTrouble struct {
+	_         structs.HostLayout
+	Redirects struct {
+		_      structs.HostLayout
+		Began  uint32
+		Length uint32
+		Error  uint32
+	}
+	Ongoing uint32
+	Checked uint32
+}
+
 type directorTune uint32
 
 const (
@@ -1136,6 +1195,7 @@ const (
 	directorMapBindings          = "bindings"
 	directorMapBlocks            = "blocks"
 	directorMapBuckets           = "buckets"
+	directorMapCards             = "cards"
 	directorMapConns             = "conns"
 	directorMapControllers       = "controllers"
 	directorMapControls          = "controls"
@@ -1174,6 +1234,7 @@ const (
 	directorMapPool              = "pool"
 	directorMapPortRanges        = "port_ranges"
 	directorMapQuestions         = "questions"
+	directorMapReceipts          = "receipts"
 	directorMapRecorders         = "recorders"
 	directorMapRefusals          = "refusals"
 	directorMapReplicaSets       = "replica_sets"
@@ -1196,6 +1257,7 @@ const (
 	directorMapSyncNews          = "sync_news"
 	directorMapTimeoutSets       = "timeout_sets"
 	directorMapTimers            = "timers"
+	directorMapTroubles          = "troubles"
 	directorMapUsedRows          = "used_rows"
 	directorMapVirtuals          = "virtuals"
 	directorMapWaiters           = "waiters"
@@ -1216,6 +1278,7 @@ const (
 	directorProgFullPath         = "full_path"
 	directorProgFullnat          = "fullnat"
 	directorProgIcmp             = "icmp"
+	directorProgJudgeOne         = "judge_one"
 	directorProgKnownConn        = "known_conn"
 	directorProgMarkOne          = "mark_one"
 	directorProgNat64            = "nat64"
@@ -1244,6 +1307,7 @@ const (
 	directorVarUnusedAdjustment  = "unused_adjustment"
 	directorVarUnusedAdoption    = "unused_adoption"
 	directorVarUnusedEvent       = "unused_event"
+	directorVarUnusedFailure     = "unused_failure"
 	directorVarUnusedHead        = "unused_head"
 	directorVarUnusedLife        = "unused_life"
 	directorVarUnusedOutcome     = "unused_outcome"
@@ -1309,6 +1373,7 @@ type directorProgramSpecs struct {
 	FullPath         *ebpf.ProgramSpec `ebpf:"full_path"`
 	Fullnat          *ebpf.ProgramSpec `ebpf:"fullnat"`
 	Icmp             *ebpf.ProgramSpec `ebpf:"icmp"`
+	JudgeOne         *ebpf.ProgramSpec `ebpf:"judge_one"`
 	KnownConn        *ebpf.ProgramSpec `ebpf:"known_conn"`
 	MarkOne          *ebpf.ProgramSpec `ebpf:"mark_one"`
 	Nat64            *ebpf.ProgramSpec `ebpf:"nat64"`
@@ -1344,6 +1409,7 @@ type directorMapSpecs struct {
 	Bindings       *ebpf.MapSpec `ebpf:"bindings"`
 	Blocks         *ebpf.MapSpec `ebpf:"blocks"`
 	Buckets        *ebpf.MapSpec `ebpf:"buckets"`
+	Cards          *ebpf.MapSpec `ebpf:"cards"`
 	Conns          *ebpf.MapSpec `ebpf:"conns"`
 	Controllers    *ebpf.MapSpec `ebpf:"controllers"`
 	Controls       *ebpf.MapSpec `ebpf:"controls"`
@@ -1382,6 +1448,7 @@ type directorMapSpecs struct {
 	Pool           *ebpf.MapSpec `ebpf:"pool"`
 	PortRanges     *ebpf.MapSpec `ebpf:"port_ranges"`
 	Questions      *ebpf.MapSpec `ebpf:"questions"`
+	Receipts       *ebpf.MapSpec `ebpf:"receipts"`
 	Recorders      *ebpf.MapSpec `ebpf:"recorders"`
 	Refusals       *ebpf.MapSpec `ebpf:"refusals"`
 	ReplicaSets    *ebpf.MapSpec `ebpf:"replica_sets"`
@@ -1404,6 +1471,7 @@ type directorMapSpecs struct {
 	SyncNews       *ebpf.MapSpec `ebpf:"sync_news"`
 	TimeoutSets    *ebpf.MapSpec `ebpf:"timeout_sets"`
 	Timers         *ebpf.MapSpec `ebpf:"timers"`
+	Troubles       *ebpf.MapSpec `ebpf:"troubles"`
 	UsedRows       *ebpf.MapSpec `ebpf:"used_rows"`
 	Virtuals       *ebpf.MapSpec `ebpf:"virtuals"`
 	Waiters        *ebpf.MapSpec `ebpf:"waiters"`
@@ -1426,6 +1494,7 @@ type directorVariableSpecs struct {
 	UnusedAdjustment *ebpf.VariableSpec `ebpf:"unused_adjustment"`
 	UnusedAdoption   *ebpf.VariableSpec `ebpf:"unused_adoption"`
 	UnusedEvent      *ebpf.VariableSpec `ebpf:"unused_event"`
+	UnusedFailure    *ebpf.VariableSpec `ebpf:"unused_failure"`
 	UnusedHead       *ebpf.VariableSpec `ebpf:"unused_head"`
 	UnusedLife       *ebpf.VariableSpec `ebpf:"unused_life"`
 	UnusedOutcome    *ebpf.VariableSpec `ebpf:"unused_outcome"`
@@ -1466,6 +1535,7 @@ type directorMaps struct {
 	Bindings       *ebpf.Map `ebpf:"bindings"`
 	Blocks         *ebpf.Map `ebpf:"blocks"`
 	Buckets        *ebpf.Map `ebpf:"buckets"`
+	Cards          *ebpf.Map `ebpf:"cards"`
 	Conns          *ebpf.Map `ebpf:"conns"`
 	Controllers    *ebpf.Map `ebpf:"controllers"`
 	Controls       *ebpf.Map `ebpf:"controls"`
@@ -1504,6 +1574,7 @@ type directorMaps struct {
 	Pool           *ebpf.Map `ebpf:"pool"`
 	PortRanges     *ebpf.Map `ebpf:"port_ranges"`
 	Questions      *ebpf.Map `ebpf:"questions"`
+	Receipts       *ebpf.Map `ebpf:"receipts"`
 	Recorders      *ebpf.Map `ebpf:"recorders"`
 	Refusals       *ebpf.Map `ebpf:"refusals"`
 	ReplicaSets    *ebpf.Map `ebpf:"replica_sets"`
@@ -1526,6 +1597,7 @@ type directorMaps struct {
 	SyncNews       *ebpf.Map `ebpf:"sync_news"`
 	TimeoutSets    *ebpf.Map `ebpf:"timeout_sets"`
 	Timers         *ebpf.Map `ebpf:"timers"`
+	Troubles       *ebpf.Map `ebpf:"troubles"`
 	UsedRows       *ebpf.Map `ebpf:"used_rows"`
 	Virtuals       *ebpf.Map `ebpf:"virtuals"`
 	Waiters        *ebpf.Map `ebpf:"waiters"`
@@ -1547,6 +1619,7 @@ func (m *directorMaps) Close() error {
 		m.Bindings,
 		m.Blocks,
 		m.Buckets,
+		m.Cards,
 		m.Conns,
 		m.Controllers,
 		m.Controls,
@@ -1585,6 +1658,7 @@ func (m *directorMaps) Close() error {
 		m.Pool,
 		m.PortRanges,
 		m.Questions,
+		m.Receipts,
 		m.Recorders,
 		m.Refusals,
 		m.ReplicaSets,
@@ -1607,6 +1681,7 @@ func (m *directorMaps) Close() error {
 		m.SyncNews,
 		m.TimeoutSets,
 		m.Timers,
+		m.Troubles,
 		m.UsedRows,
 		m.Virtuals,
 		m.Waiters,
@@ -1630,6 +1705,7 @@ type directorVariables struct {
 	UnusedAdjustment *ebpf.Variable `ebpf:"unused_adjustment"`
 	UnusedAdoption   *ebpf.Variable `ebpf:"unused_adoption"`
 	UnusedEvent      *ebpf.Variable `ebpf:"unused_event"`
+	UnusedFailure    *ebpf.Variable `ebpf:"unused_failure"`
 	UnusedHead       *ebpf.Variable `ebpf:"unused_head"`
 	UnusedLife       *ebpf.Variable `ebpf:"unused_life"`
 	UnusedOutcome    *ebpf.Variable `ebpf:"unused_outcome"`
@@ -1657,6 +1733,7 @@ type directorPrograms struct {
 	FullPath         *ebpf.Program `ebpf:"full_path"`
 	Fullnat          *ebpf.Program `ebpf:"fullnat"`
 	Icmp             *ebpf.Program `ebpf:"icmp"`
+	JudgeOne         *ebpf.Program `ebpf:"judge_one"`
 	KnownConn        *ebpf.Program `ebpf:"known_conn"`
 	MarkOne          *ebpf.Program `ebpf:"mark_one"`
 	Nat64            *ebpf.Program `ebpf:"nat64"`
@@ -1693,6 +1770,7 @@ func (p *directorPrograms) Close() error {
 		p.FullPath,
 		p.Fullnat,
 		p.Icmp,
+		p.JudgeOne,
 		p.KnownConn,
 		p.MarkOne,
 		p.Nat64,

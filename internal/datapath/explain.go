@@ -3,8 +3,10 @@ package datapath
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
+	"slices"
 	"time"
 	"unsafe"
 
@@ -141,14 +143,13 @@ func (q Query) ingress(t *Table) (*net.Interface, error) {
 	if err == nil && len(routes) > 0 && routes[0].LinkIndex > loopbackIndex {
 		return net.InterfaceByIndex(routes[0].LinkIndex)
 	}
-	rows, err := deviceRows(t.maps)
+	rows, err := readDevices(t.maps.Devices)
 	if err != nil {
 		return nil, err
 	}
-	for _, index := range rows {
-		if index != 0 {
-			return net.InterfaceByIndex(int(index))
-		}
+	if len(rows) > 0 {
+		first := slices.Min(slices.Collect(maps.Keys(rows)))
+		return net.InterfaceByIndex(int(rows[first].Ifindex))
 	}
 	return nil, errors.New("the data path has no interface")
 }

@@ -58,13 +58,16 @@ func (k hookKind) among(d ifaceHooks, devices *pins.Devices) []Interface {
 func (f folder) keepHooks(keep func(hookKind) []Interface) error {
 	for _, kind := range hookKinds {
 		links, err := f.Pins(pins.HookPrefix + kind.name + "_")
-		kept := map[int]bool{}
+		kept, keptPins := map[int]bool{}, map[string]bool{}
 		for _, i := range keep(kind) {
 			kept[i.Index] = true
-			links = slices.DeleteFunc(links, func(pin string) bool { return pin == f.Pin(kind.pin(i.Index)) })
+			keptPins[f.Pin(kind.pin(i.Index))] = true
 		}
+
 		for _, pin := range links {
-			err = errors.Join(err, pins.DetachProgram(pin))
+			if !keptPins[pin] {
+				err = errors.Join(err, pins.DetachProgram(pin))
+			}
 		}
 		if err := errors.Join(err, pins.RemoveTCFilters(kind.filter(), kept)); err != nil {
 			return err

@@ -74,6 +74,14 @@ func (d ifaceHooks) useXDP() bool {
 	return false
 }
 
+// indexes returns the indexes of the attached interfaces, in ascending order.
+func (d ifaceHooks) indexes() []int { return slices.Sorted(maps.Keys(d)) }
+
+// addedTo returns the indexes of the interfaces that the earlier hooks lack.
+func (d ifaceHooks) addedTo(earlier ifaceHooks) []int {
+	return slices.DeleteFunc(d.indexes(), func(index int) bool { return earlier[index] != 0 })
+}
+
 // interfaces returns the attached interfaces, sorted by name.
 func (d ifaceHooks) interfaces(devices *pins.Devices) (all []Interface) {
 	for index, why := range d {
@@ -83,16 +91,55 @@ func (d ifaceHooks) interfaces(devices *pins.Devices) (all []Interface) {
 	return all
 }
 
-// corrected switches interfaces that no longer suit XDP to TC, such as a NIC that has gained a VLAN. It never
-// switches one back, because attaching XDP resets many NICs.
+// corrected switches interfaces to TC if XDP would do harm there, as on a NIC that has gained a VLAN. It switches none
+// otherwise, because attaching or detaching XDP resets many NICs.
 func (d ifaceHooks) corrected(devices *pins.Devices) ifaceHooks {
 	next := maps.Clone(d)
 	for index, why := range d {
-		if why == pins.DriverHasXDP {
-			next[index] = devices.Choose(index)
+		if why != pins.DriverHasXDP {
+			continue
+		}
+
+		chosen := devices.Choose(index)
+		awaitsPorts := chosen == pins.VirtualPort && len(devices.XDPPorts(index)) == 0
+		if chosen != pins.HidesHeaders && !awaitsPorts { // TC takes the frames that XDP can't read
+			next[index] = chosen
 		}
 	}
 	return next
+}
+
+// withoutResets gives TC to each interface that would get XDP while one of its cards has a carrier.
+func (d ifaceHooks) withoutResets(devices *pins.Devices) ifaceHooks {
+	next := maps.Clone(d)
+	for index, why := range d {
+		if why.Hook() == pins.XDP && pins.XDPMode(devices.ByIndex[index]) == "" && devices.HasLiveCard(index) {
+			next[index] = pins.AvoidsReset
+		}
+	}
+	return next
+}
+
+// maxInterfaces is the size of the map "doors".
+const maxInterfaces = 4096
+
+// errTooManyInterfaces is the reason why an interface beyond maxInterfaces has no hook.
+var errTooManyInterfaces = errors.New("the data path takes at most 4,096 interfaces")
+
+// limited leaves out the interfaces beyond maxInterfaces, and returns their indexes. Those that are attached stay, and then
+// the oldest.
+func (d ifaceHooks) limited(attached ifaceHooks) (next ifaceHooks, excess []int) {
+	added := d.addedTo(attached)
+	over := min(len(d)-maxInterfaces, len(added))
+	if over <= 0 {
+		return d, nil
+	}
+
+	next, excess = maps.Clone(d), added[len(added)-over:]
+	for _, index := range excess {
+		delete(next, index)
+	}
+	return next, excess
 }
 
 // GainingXDP names the interfaces that are at TC for lack of XDP, although their drivers have it. They move when they are

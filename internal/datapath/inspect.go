@@ -16,7 +16,7 @@ func Inspect() (unhooked []string, sysctlsSet bool, err error) {
 		if err != nil {
 			return err
 		}
-		s, err = f.survey(v, nil)
+		s, err = f.survey(v, needs{})
 		return errors.Join(err, v.close())
 	})
 	if err != nil {
@@ -27,8 +27,8 @@ func Inspect() (unhooked []string, sysctlsSet bool, err error) {
 		return nil, false, fmt.Errorf("list interfaces: %w", err)
 	}
 	for _, i := range all {
-		_, needs := s.to[i.Index]
-		if _, has := s.from[i.Index]; needs && (!has || slices.Contains(s.lost, i.Index)) {
+		_, wanted := s.to[i.Index]
+		if _, has := s.from[i.Index]; wanted && (!has || slices.Contains(s.lost, i.Index)) || slices.Contains(s.excess, i.Index) {
 			unhooked = append(unhooked, i.Name)
 		}
 	}

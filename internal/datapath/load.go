@@ -22,6 +22,7 @@ type Options struct {
 	Connections uint32    // capacity of the connection table; 0: DefaultConnections
 	Hook        pins.Hook // for those interfaces; empty: attached ones keep theirs, and Drover chooses for the others
 	Await       bool      // interfaces that are not there yet are no error: Reconcile attaches them when they appear
+	KeepLinks   bool      // a card that has a carrier gets TC, because attaching XDP may reset its link
 }
 
 // Loaded is the result of Load.
@@ -82,7 +83,7 @@ func (f folder) load(o Options, interfaces []Interface) (*Loaded, error) {
 	}
 	warnings, err := f.loadAll(o, interfaces)
 	if err != nil {
-		return nil, errors.Join(err, f.restoreForwarding(), f.unhook(), f.Remove())
+		return nil, errors.Join(err, f.restoreForwarding(), f.unhook(), f.restoreCards(), f.Remove())
 	}
 	return f.loaded(warnings, false)
 }
@@ -103,7 +104,9 @@ func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, e
 	if w.devices, err = pins.ReadDevices(); err != nil {
 		return nil, err
 	}
-	w.hooks, w.warnings = ifaceHooks{}.with(interfaces, o.Hook, w.devices)
+	if w.hooks, w.warnings, err = o.chooseHooks(ifaceHooks{}, interfaces, w.devices); err != nil {
+		return nil, err
+	}
 	cpus, err := ebpf.PossibleCPU()
 	if err != nil {
 		return nil, fmt.Errorf("count the CPUs: %w", err)
@@ -125,6 +128,9 @@ func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, e
 	if err := startTimer(objects.StartTimer); err != nil {
 		return nil, err
 	}
+
+	_, stubborn := f.turnOffLRO(w.devices, w.hooks.indexes()) // first, because some drivers refuse XDP with it
+	w.warnings = append(w.warnings, stubborn...)
 	if err := w.apply(&objects.directorMaps); err != nil {
 		return nil, err
 	}
@@ -133,6 +139,25 @@ func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, e
 		return nil, err
 	}
 	return append(warnings, w.warnings...), f.pinAll(objects, w.programs)
+}
+
+// chooseHooks returns the hooks that result from attaching to these interfaces too. If they are too many, it fails for an
+// interface that the user has named, and leaves any other out with a warning.
+func (o Options) chooseHooks(attached ifaceHooks, interfaces []Interface, devices *pins.Devices) (ifaceHooks, []string, error) {
+	hooks, warnings := attached.with(interfaces, o.Hook, devices)
+	if o.KeepLinks {
+		hooks = hooks.withoutResets(devices)
+	}
+
+	hooks, excess := hooks.limited(attached)
+	for _, index := range excess {
+		err := fmt.Errorf("%s gets no hook: %w", devices.ByIndex[index].Attrs().Name, errTooManyInterfaces)
+		if len(pins.NamesOrDefault(o.Interfaces)) > 0 {
+			return nil, nil, err
+		}
+		warnings = append(warnings, err.Error())
+	}
+	return hooks, warnings, nil
 }
 
 // enrol adds the attached interfaces to the roster, the list of interfaces that should have a hook, and saves it. If
@@ -186,7 +211,7 @@ func (f folder) loadMore(o Options, interfaces []Interface) (*Loaded, error) {
 		return nil, err
 	}
 	r = r.followed(devices, from)
-	listed := r.hooks(devices, from, nil, nil)
+	listed, _ := r.hooks(devices, from, nil, nil).limited(from) // reconcile reports the others
 	if len(o.Interfaces) == 0 {
 		for _, name := range r.missing(devices) { // this is how the user says that they are gone for good
 			delete(r.Interfaces, name)
@@ -201,24 +226,29 @@ func (f folder) loadMore(o Options, interfaces []Interface) (*Loaded, error) {
 	if err := f.addInterfaces(&before); err != nil {
 		return nil, err
 	}
-	to, advice := listed.with(interfaces, o.Hook, devices)
+	to, advice, err := o.chooseHooks(listed, interfaces, devices)
+	if err != nil {
+		return nil, err
+	}
 	if to.useXDP() && !f.hasXDP() {
 		if err := f.loadXDP(); err != nil {
 			return nil, err
 		}
 	}
+
+	hadLRO, stubborn := f.turnOffLRO(devices, to.indexes())
 	more, err := upgrader{folder: f}.rewire(devices, from, to)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, restoreLRO(devices, hadLRO))
 	}
 	if err := f.enrol(r, o, devices, to); err != nil {
 		return nil, err
 	}
-	h, err := f.reconcile(nil) // for new interfaces that the user did not name
+	h, err := f.reconcile(needs{mayReset: !o.KeepLinks}) // for new interfaces that the user did not name
 	if err != nil {
 		return nil, err
 	}
-	loaded, err := f.loaded(slices.Concat(warnings, advice, more, h.Problems()), true)
+	loaded, err := f.loaded(slices.Concat(warnings, advice, stubborn, more, h.Problems()), true)
 	loaded.Changed = !maps.Equal(from, h.hooks) || len(before.Detached) > 0
 	return loaded, err
 }
@@ -271,7 +301,7 @@ func (f folder) unload() error {
 			}
 		}
 	}
-	err := errors.Join(f.unhook(), f.restoreForwarding())
+	err := errors.Join(f.unhook(), f.restoreForwarding(), f.restoreCards())
 	newKernelNetwork().serversChanged(nil, servers, func() map[netip.Addr]bool { return nil })
 	return errors.Join(err, f.Remove())
 }

@@ -75,7 +75,7 @@ func (f folder) openToChange(host *hostState) (v *view, unlock func(), err error
 	v, earlyErr := f.openToRead()
 	synced := false
 	if earlyErr == nil {
-		if s, err := f.survey(v, nil); err == nil && s.inSync() {
+		if s, err := f.survey(v, needs{}); err == nil && s.inSync() {
 			synced, host.unlisted = true, s.unlisted
 		}
 	}
@@ -93,7 +93,7 @@ func (f folder) openToChange(host *hostState) (v *view, unlock func(), err error
 		if v, err = nil, f.resumeUpgrade(); err != nil {
 			return nil, unlock, err
 		}
-		if host.health, err = f.reconcile(nil); err != nil {
+		if host.health, err = f.reconcile(needs{}); err != nil {
 			return nil, unlock, err
 		}
 		host.unlisted = true
@@ -129,7 +129,7 @@ func (t *Table) attachNeeded() {
 	}
 	var h *Health
 	err := pins.InInitialMounts(func() (err error) {
-		h, err = t.folder.reconcile(nil)
+		h, err = t.folder.reconcile(needs{})
 		return err
 	})
 	if err != nil {

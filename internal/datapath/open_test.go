@@ -25,7 +25,7 @@ func TestOpenSettles(t *testing.T) {
 		table, err := Open(false)
 		must.NoError(t, err)
 		defer table.Close() //nolint:errcheck // only read
-		s, err := d.survey(table.view, nil)
+		s, err := d.survey(table.view, needs{})
 		must.NoError(t, err)
 		return s.inSync()
 	}

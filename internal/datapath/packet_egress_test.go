@@ -112,11 +112,17 @@ func attach(t *testing.T, program *ebpf.Program, name string) {
 // listen opens a socket that gets every frame that arrives at an interface.
 func listen(t *testing.T, name string) int {
 	t.Helper()
+	return listenOn(t, links.Device(t, name).Attrs().Index)
+}
+
+// listenOn is listen for an interface's index; 0 stands for all.
+func listenOn(t *testing.T, index int) int {
+	t.Helper()
 	all := int(bigEndian(unix.ETH_P_ALL))
 	fd, err := unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, all)
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, unix.Close(fd)) })
-	must.NoError(t, unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: bigEndian(unix.ETH_P_ALL), Ifindex: links.Device(t, name).Attrs().Index}))
+	must.NoError(t, unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: bigEndian(unix.ETH_P_ALL), Ifindex: index}))
 	return fd
 }
 

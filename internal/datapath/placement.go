@@ -39,11 +39,12 @@ func (f folder) addInterfaces(s *Status) error {
 	}
 	r = r.followed(devices, attached)
 	s.Deleted = len(r.missing(devices))
-	for _, i := range r.hooks(devices, attached, nil, nil).interfaces(devices) {
-		if attached[i.Index] == 0 { // it was created again
-			s.Detached = append(s.Detached, i.Name)
-		}
+	s.LRO = namesWithLRO(devices, attached)
+	s.addUnattached(r, attached, devices)
+	if err := f.addAdvice(s.Interfaces, attached, devices); err != nil {
+		return err
 	}
+
 	corrected := attached.corrected(devices)
 	for _, i := range s.Interfaces {
 		if corrected[i.Index] != attached[i.Index] {
@@ -56,6 +57,42 @@ func (f folder) addInterfaces(s *Status) error {
 	local, err := pins.FindTC(localHook.on(pins.Loopback), f.Pin(localHook.pin(loopbackIndex)))
 	s.HasPair = local.Attached && devices.ByIndex[loopbackIndex].Attrs().Flags&net.FlagUp != 0
 	return err
+}
+
+// addUnattached names the interfaces that the roster calls for, and that are not attached.
+func (s *Status) addUnattached(r roster, attached ifaceHooks, devices *pins.Devices) {
+	var addressed []int
+	if len(attached) == maxInterfaces { // otherwise the next command attaches those
+		addresses, _ := devices.Addresses() // without them, only the named interfaces are reported
+		addressed = devices.Addressed(addresses)
+	}
+
+	desired, excess := r.hooks(devices, attached, nil, addressed).limited(attached)
+	for _, i := range desired.interfaces(devices) {
+		if attached[i.Index] == 0 { // it was created again
+			s.Detached = append(s.Detached, i.Name)
+		}
+	}
+	for _, index := range excess {
+		s.Excess = append(s.Excess, devices.ByIndex[index].Attrs().Name)
+	}
+}
+
+// addAdvice says for each card at TC what its driver objects to, and which commands would give it XDP.
+func (f folder) addAdvice(interfaces []Interface, attached ifaceHooks, devices *pins.Devices) error {
+	notes, err := f.readCardNotes()
+	if err != nil {
+		return err
+	}
+
+	for at := range interfaces {
+		i := &interfaces[at]
+		advice := devices.Advise(i.Index, attached[i.Index], notes.Refusals[i.Index])
+
+		i.Detail = advice.Detail
+		i.Remedy = advice.Remedy("drover", "datapath", "load", "--hook", string(advice.Then), "-i", i.Name)
+	}
+	return nil
 }
 
 func (f folder) addPlace(s *Status, i Interface, devices *pins.Devices) error {

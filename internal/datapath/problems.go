@@ -17,6 +17,12 @@ func (s *Status) Problems() []string {
 	for _, name := range s.Detached {
 		found = append(found, name+" has lost its hook: run drover datapath load")
 	}
+	for _, name := range s.Excess {
+		found = append(found, name+" has no hook: "+errTooManyInterfaces.Error())
+	}
+	for _, name := range s.LRO {
+		found = append(found, lroProblem(name))
+	}
 	for _, i := range s.NeedTC {
 		found = append(found, i.Name+" needs TC, because "+i.Why+": run drover datapath load")
 	}
@@ -32,9 +38,19 @@ func (s *Status) Problems() []string {
 	return found
 }
 
+func lroProblem(card string) string {
+	return card + " has LRO on, which makes packets too big to forward: run drover datapath load, which may reset its link"
+}
+
 func downAmong(interfaces []Interface) (names []string) {
+	all, _ := net.Interfaces() // after an error, none is known to be down
+	down := map[int]bool{}
+	for _, link := range all {
+		down[link.Index] = link.Flags&net.FlagRunning == 0
+	}
+
 	for _, i := range interfaces {
-		if link, err := net.InterfaceByIndex(i.Index); err == nil && link.Flags&net.FlagRunning == 0 {
+		if down[i.Index] {
 			names = append(names, i.Name)
 		}
 	}

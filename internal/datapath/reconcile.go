@@ -18,6 +18,7 @@ type Health struct {
 
 	Unhooked   map[string]error // interfaces that should have a hook and can't get it
 	Missing    []string         // interfaces that should have a hook and don't exist
+	LRO        []string         // cards that have LRO on
 	NoNAT      bool             // NAT servers reply on an interface in Unhooked
 	Sysctls    error            // why the sysctls can't be set
 	NoNextHops bool             // one of those is needed to find next hops
@@ -35,6 +36,9 @@ func (h *Health) Problems() []string {
 	for _, name := range slices.Sorted(maps.Keys(h.Unhooked)) {
 		lines = append(lines, name+" has no hook: "+h.Unhooked[name].Error())
 	}
+	for _, name := range h.LRO {
+		lines = append(lines, lroProblem(name))
+	}
 	if h.Sysctls != nil {
 		lines = append(lines, h.Sysctls.Error())
 	}
@@ -43,8 +47,16 @@ func (h *Health) Problems() []string {
 
 // Reconcile attaches a hook to each interface that needs one, sets the sysctls, and updates the maps that describe the
 // interfaces. The arguments name further interfaces that need a hook. It takes the writers' lock only if there is
-// something to do. Errors: ErrNotLoaded, OtherVersionError.
-func Reconcile(also ...string) (h *Health, err error) {
+// something to do. A card that has a carrier gets TC, because XDP may reset its link. Errors: ErrNotLoaded,
+// OtherVersionError.
+func Reconcile(also ...string) (*Health, error) { return reconcileHost(needs{interfaces: also}) }
+
+// CompleteLoad is Reconcile for a caller that has just loaded the data path, and may still reset links.
+func CompleteLoad(also ...string) (*Health, error) {
+	return reconcileHost(needs{interfaces: also, mayReset: true})
+}
+
+func reconcileHost(n needs) (h *Health, err error) {
 	if err := pins.CheckPrivileges(); err != nil {
 		return nil, err
 	}
@@ -54,7 +66,7 @@ func Reconcile(also ...string) (h *Health, err error) {
 			v, _ = f.openShared() // the locked attempt below reports an error
 		}
 		if v != nil {
-			s, err := f.survey(v, also)
+			s, err := f.survey(v, n)
 			if errors.Join(err, v.close()) == nil && s.inSync() {
 				h = s.health()
 				h.folder, h.links = f, s.links
@@ -72,7 +84,7 @@ func Reconcile(also ...string) (h *Health, err error) {
 		if err := f.resumeUpgrade(); err != nil {
 			return err
 		}
-		h, err = f.reconcile(also)
+		h, err = f.reconcile(n)
 		return err
 	})
 	return h, err
@@ -97,22 +109,39 @@ func (h *Health) Holds() bool {
 }
 
 func (s *survey) health() *Health {
-	return &Health{Unhooked: map[string]error{}, Missing: s.roster.missing(s.devices), NoRouteDrops: s.noRouteDrops, hooks: s.to}
+	h := &Health{
+		Unhooked:     map[string]error{},
+		Missing:      s.roster.missing(s.devices),
+		LRO:          namesWithLRO(s.devices, s.to),
+		NoRouteDrops: s.noRouteDrops,
+		hooks:        s.to,
+	}
+
+	for _, index := range s.excess {
+		h.Unhooked[s.devices.ByIndex[index].Attrs().Name] = errTooManyInterfaces
+		h.NoNAT = h.NoNAT || slices.Contains(s.natSides, index)
+	}
+	return h
 }
 
 // reconcile attaches missing hooks, sets the sysctls and updates the maps that describe the interfaces. If an interface
 // needs XDP and those programs are not loaded, it upgrades the data path to add them. The caller holds the writers' lock.
-func (f folder) reconcile(also []string) (*Health, error) {
+func (f folder) reconcile(n needs) (*Health, error) {
 	v, err := f.openToRead()
 	if err != nil {
 		return nil, err
 	}
 	defer v.close() //nolint:errcheck // pinned
-	s, err := f.survey(v, also)
+	s, err := f.survey(v, n)
 	if err != nil {
 		return nil, err
 	}
+
+	// An interface that is attached already keeps its LRO: an upgrade, which leaves it on, must lead to no reset.
+	_, warnings := f.turnOffLRO(s.devices, s.to.addedTo(s.from))
 	h, postponed := s.health(), ifaceHooks{}
+	h.Warnings = warnings
+
 	if s.needsWiring() {
 		postponed = f.postponeXDP(s.to)
 		err = f.attachEach(s, v.maps, h)
@@ -126,12 +155,11 @@ func (f folder) reconcile(also []string) (*Health, error) {
 		h.warn(f.writeRoster(s.roster))
 	}
 	if s.staleSysctl {
-		var warnings []string
 		warnings, h.Sysctls = f.enableForwarding()
 		h.Warnings, h.SetSysctls = append(h.Warnings, warnings...), h.Sysctls == nil
 		h.NoNextHops = h.Sysctls != nil && !areSet(nextHopSettings)
 	}
-	h.warn(f.moveToXDP(s.devices, postponed, h))
+	h.warn(f.moveToXDP(postponed, n, h))
 	for at, i := range h.Attached {
 		h.Attached[at] = s.devices.Interface(i.Index, h.hooks[i.Index])
 	}
@@ -217,7 +245,7 @@ func (f folder) postponeXDP(hooks ifaceHooks) ifaceHooks {
 	return postponed
 }
 
-func (f folder) moveToXDP(devices *pins.Devices, postponed ifaceHooks, h *Health) error {
+func (f folder) moveToXDP(postponed ifaceHooks, n needs, h *Health) error {
 	maps.DeleteFunc(postponed, func(index int, _ pins.Reason) bool { return h.hooks[index] != pins.XDPNotLoaded })
 	if len(postponed) == 0 {
 		return nil
@@ -225,6 +253,16 @@ func (f folder) moveToXDP(devices *pins.Devices, postponed ifaceHooks, h *Health
 	if err := f.loadXDP(); err != nil {
 		return err
 	}
+
+	devices, err := pins.ReadDevices() // a link may have come up meanwhile
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(postponed, func(index int, _ pins.Reason) bool { return !devices.Exists(index) })
+	if !n.mayReset {
+		postponed = postponed.withoutResets(devices)
+	}
+
 	to := maps.Clone(h.hooks)
 	maps.Copy(to, postponed)
 	warnings, err := upgrader{folder: f}.rewire(devices, h.hooks, to)

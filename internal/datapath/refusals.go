@@ -23,15 +23,22 @@ type Refusal struct {
 	Packets   uint64 `json:"packets"`
 }
 
+const fullQueue = "its transmit queue was full"
+
 // refusalReasons explains the error numbers that drivers return.
 var refusalReasons = map[unix.Errno]string{
-	0:               "its transmit queue was full",
-	unix.ENOSPC:     "its transmit queue was full",
+	0:               fullQueue,
+	unix.ENOSPC:     fullQueue,
+	unix.ENOBUFS:    fullQueue,
+	unix.EBUSY:      fullQueue,
+	unix.ENOSYS:     "its driver can't redirect frames",
 	unix.EOPNOTSUPP: "it takes no frames from XDP",
 	unix.ENXIO:      "it has no transmit queue for XDP",
 	unix.ENETDOWN:   "it was down",
 	unix.EMSGSIZE:   "larger than its MTU",
 }
+
+func refusalReason(errno unix.Errno) string { return cmp.Or(refusalReasons[errno], errno.Error()) }
 
 // watchRefusals attaches the tracing programs that count frames refused by drivers, replacing any earlier ones. The
 // caller must hold the lock. It fails on a kernel without BTF or tracing, which does not affect forwarding.
@@ -107,8 +114,7 @@ func readRefusals(maps *directorMaps) ([]Refusal, error) {
 }
 
 func describeRefusal(key directorRefusal) Refusal {
-	errno := unix.Errno(key.Error)
-	r := Refusal{Interface: fmt.Sprintf("if%d", key.Ifindex), Reason: cmp.Or(refusalReasons[errno], errno.Error())}
+	r := Refusal{Interface: fmt.Sprintf("if%d", key.Ifindex), Reason: refusalReason(unix.Errno(key.Error))}
 	if device, err := net.InterfaceByIndex(int(key.Ifindex)); err == nil {
 		r.Interface = device.Name
 	}

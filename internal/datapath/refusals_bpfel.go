@@ -16,45 +16,48 @@ import (
 //
 // Used for safe lookups in a Collection or CollectionSpec.
 const (
-	refusalsMapBlocks          = "blocks"
-	refusalsMapBuckets         = "buckets"
-	refusalsMapConns           = "conns"
-	refusalsMapControllers     = "controllers"
-	refusalsMapControls        = "controls"
-	refusalsMapDestConns       = "dest_conns"
-	refusalsMapDestPersistent  = "dest_persistent"
-	refusalsMapDestStats       = "dest_stats"
-	refusalsMapDestZero        = "dest_zero"
-	refusalsMapDests           = "dests"
-	refusalsMapDevices         = "devices"
-	refusalsMapDirtyGroups     = "dirty_groups"
-	refusalsMapFirstReplicas   = "first_replicas"
-	refusalsMapIngressMacs     = "ingress_macs"
-	refusalsMapLeases          = "leases"
-	refusalsMapLocalities      = "localities"
-	refusalsMapMoreStats       = "more_stats"
-	refusalsMapOrigins         = "origins"
-	refusalsMapOutcomes        = "outcomes"
-	refusalsMapPaths           = "paths"
-	refusalsMapPool            = "pool"
-	refusalsMapRefusals        = "refusals"
-	refusalsMapReplicaSets     = "replica_sets"
-	refusalsMapScratches       = "scratches"
-	refusalsMapServices        = "services"
-	refusalsMapStandby         = "standby"
-	refusalsMapSweeps          = "sweeps"
-	refusalsMapTimeoutSets     = "timeout_sets"
-	refusalsMapTimers          = "timers"
-	refusalsMapVirtuals        = "virtuals"
-	refusalsMapXdpPorts        = "xdp_ports"
-	refusalsProgQueueFlushed   = "queue_flushed"
-	refusalsProgRedirectFailed = "redirect_failed"
-	refusalsProgVerdictFailed  = "verdict_failed"
-	refusalsVarBucketMask      = "bucket_mask"
-	refusalsVarConnCapacity    = "conn_capacity"
-	refusalsVarHashSeed        = "hash_seed"
-	refusalsVarOwnNetwork      = "own_network"
-	refusalsVarSplicing        = "splicing"
+	refusalsMapBlocks           = "blocks"
+	refusalsMapBuckets          = "buckets"
+	refusalsMapCards            = "cards"
+	refusalsMapConns            = "conns"
+	refusalsMapControllers      = "controllers"
+	refusalsMapControls         = "controls"
+	refusalsMapCountedRedirects = "counted_redirects"
+	refusalsMapDestConns        = "dest_conns"
+	refusalsMapDestPersistent   = "dest_persistent"
+	refusalsMapDestStats        = "dest_stats"
+	refusalsMapDestZero         = "dest_zero"
+	refusalsMapDests            = "dests"
+	refusalsMapDevices          = "devices"
+	refusalsMapDirtyGroups      = "dirty_groups"
+	refusalsMapFirstReplicas    = "first_replicas"
+	refusalsMapIngressMacs      = "ingress_macs"
+	refusalsMapLeases           = "leases"
+	refusalsMapLocalities       = "localities"
+	refusalsMapMoreStats        = "more_stats"
+	refusalsMapOrigins          = "origins"
+	refusalsMapOutcomes         = "outcomes"
+	refusalsMapPaths            = "paths"
+	refusalsMapPool             = "pool"
+	refusalsMapRefusals         = "refusals"
+	refusalsMapReplicaSets      = "replica_sets"
+	refusalsMapScratches        = "scratches"
+	refusalsMapServices         = "services"
+	refusalsMapStandby          = "standby"
+	refusalsMapSweeps           = "sweeps"
+	refusalsMapTimeoutSets      = "timeout_sets"
+	refusalsMapTimers           = "timers"
+	refusalsMapTroubles         = "troubles"
+	refusalsMapVirtuals         = "virtuals"
+	refusalsMapXdpPorts         = "xdp_ports"
+	refusalsProgQueueFlushed    = "queue_flushed"
+	refusalsProgRedirectFailed  = "redirect_failed"
+	refusalsProgVerdictFailed   = "verdict_failed"
+	refusalsVarBucketMask       = "bucket_mask"
+	refusalsVarConnCapacity     = "conn_capacity"
+	refusalsVarHashSeed         = "hash_seed"
+	refusalsVarOwnNetwork       = "own_network"
+	refusalsVarSplicing         = "splicing"
 )
 
 // loadRefusals returns the embedded CollectionSpec for refusals.
@@ -108,37 +111,40 @@ type refusalsProgramSpecs struct {
 //
 // It can be passed ebpf.CollectionSpec.Assign.
 type refusalsMapSpecs struct {
-	Blocks         *ebpf.MapSpec `ebpf:"blocks"`
-	Buckets        *ebpf.MapSpec `ebpf:"buckets"`
-	Conns          *ebpf.MapSpec `ebpf:"conns"`
-	Controllers    *ebpf.MapSpec `ebpf:"controllers"`
-	Controls       *ebpf.MapSpec `ebpf:"controls"`
-	DestConns      *ebpf.MapSpec `ebpf:"dest_conns"`
-	DestPersistent *ebpf.MapSpec `ebpf:"dest_persistent"`
-	DestStats      *ebpf.MapSpec `ebpf:"dest_stats"`
-	DestZero       *ebpf.MapSpec `ebpf:"dest_zero"`
-	Dests          *ebpf.MapSpec `ebpf:"dests"`
-	Devices        *ebpf.MapSpec `ebpf:"devices"`
-	DirtyGroups    *ebpf.MapSpec `ebpf:"dirty_groups"`
-	FirstReplicas  *ebpf.MapSpec `ebpf:"first_replicas"`
-	IngressMacs    *ebpf.MapSpec `ebpf:"ingress_macs"`
-	Leases         *ebpf.MapSpec `ebpf:"leases"`
-	Localities     *ebpf.MapSpec `ebpf:"localities"`
-	MoreStats      *ebpf.MapSpec `ebpf:"more_stats"`
-	Origins        *ebpf.MapSpec `ebpf:"origins"`
-	Outcomes       *ebpf.MapSpec `ebpf:"outcomes"`
-	Paths          *ebpf.MapSpec `ebpf:"paths"`
-	Pool           *ebpf.MapSpec `ebpf:"pool"`
-	Refusals       *ebpf.MapSpec `ebpf:"refusals"`
-	ReplicaSets    *ebpf.MapSpec `ebpf:"replica_sets"`
-	Scratches      *ebpf.MapSpec `ebpf:"scratches"`
-	Services       *ebpf.MapSpec `ebpf:"services"`
-	Standby        *ebpf.MapSpec `ebpf:"standby"`
-	Sweeps         *ebpf.MapSpec `ebpf:"sweeps"`
-	TimeoutSets    *ebpf.MapSpec `ebpf:"timeout_sets"`
-	Timers         *ebpf.MapSpec `ebpf:"timers"`
-	Virtuals       *ebpf.MapSpec `ebpf:"virtuals"`
-	XdpPorts       *ebpf.MapSpec `ebpf:"xdp_ports"`
+	Blocks           *ebpf.MapSpec `ebpf:"blocks"`
+	Buckets          *ebpf.MapSpec `ebpf:"buckets"`
+	Cards            *ebpf.MapSpec `ebpf:"cards"`
+	Conns            *ebpf.MapSpec `ebpf:"conns"`
+	Controllers      *ebpf.MapSpec `ebpf:"controllers"`
+	Controls         *ebpf.MapSpec `ebpf:"controls"`
+	CountedRedirects *ebpf.MapSpec `ebpf:"counted_redirects"`
+	DestConns        *ebpf.MapSpec `ebpf:"dest_conns"`
+	DestPersistent   *ebpf.MapSpec `ebpf:"dest_persistent"`
+	DestStats        *ebpf.MapSpec `ebpf:"dest_stats"`
+	DestZero         *ebpf.MapSpec `ebpf:"dest_zero"`
+	Dests            *ebpf.MapSpec `ebpf:"dests"`
+	Devices          *ebpf.MapSpec `ebpf:"devices"`
+	DirtyGroups      *ebpf.MapSpec `ebpf:"dirty_groups"`
+	FirstReplicas    *ebpf.MapSpec `ebpf:"first_replicas"`
+	IngressMacs      *ebpf.MapSpec `ebpf:"ingress_macs"`
+	Leases           *ebpf.MapSpec `ebpf:"leases"`
+	Localities       *ebpf.MapSpec `ebpf:"localities"`
+	MoreStats        *ebpf.MapSpec `ebpf:"more_stats"`
+	Origins          *ebpf.MapSpec `ebpf:"origins"`
+	Outcomes         *ebpf.MapSpec `ebpf:"outcomes"`
+	Paths            *ebpf.MapSpec `ebpf:"paths"`
+	Pool             *ebpf.MapSpec `ebpf:"pool"`
+	Refusals         *ebpf.MapSpec `ebpf:"refusals"`
+	ReplicaSets      *ebpf.MapSpec `ebpf:"replica_sets"`
+	Scratches        *ebpf.MapSpec `ebpf:"scratches"`
+	Services         *ebpf.MapSpec `ebpf:"services"`
+	Standby          *ebpf.MapSpec `ebpf:"standby"`
+	Sweeps           *ebpf.MapSpec `ebpf:"sweeps"`
+	TimeoutSets      *ebpf.MapSpec `ebpf:"timeout_sets"`
+	Timers           *ebpf.MapSpec `ebpf:"timers"`
+	Troubles         *ebpf.MapSpec `ebpf:"troubles"`
+	Virtuals         *ebpf.MapSpec `ebpf:"virtuals"`
+	XdpPorts         *ebpf.MapSpec `ebpf:"xdp_ports"`
 }
 
 // refusalsVariableSpecs contains global variables before they are loaded into the kernel.
@@ -172,46 +178,51 @@ func (o *refusalsObjects) Close() error {
 //
 // It can be passed to loadRefusalsObjects or ebpf.CollectionSpec.LoadAndAssign.
 type refusalsMaps struct {
-	Blocks         *ebpf.Map `ebpf:"blocks"`
-	Buckets        *ebpf.Map `ebpf:"buckets"`
-	Conns          *ebpf.Map `ebpf:"conns"`
-	Controllers    *ebpf.Map `ebpf:"controllers"`
-	Controls       *ebpf.Map `ebpf:"controls"`
-	DestConns      *ebpf.Map `ebpf:"dest_conns"`
-	DestPersistent *ebpf.Map `ebpf:"dest_persistent"`
-	DestStats      *ebpf.Map `ebpf:"dest_stats"`
-	DestZero       *ebpf.Map `ebpf:"dest_zero"`
-	Dests          *ebpf.Map `ebpf:"dests"`
-	Devices        *ebpf.Map `ebpf:"devices"`
-	DirtyGroups    *ebpf.Map `ebpf:"dirty_groups"`
-	FirstReplicas  *ebpf.Map `ebpf:"first_replicas"`
-	IngressMacs    *ebpf.Map `ebpf:"ingress_macs"`
-	Leases         *ebpf.Map `ebpf:"leases"`
-	Localities     *ebpf.Map `ebpf:"localities"`
-	MoreStats      *ebpf.Map `ebpf:"more_stats"`
-	Origins        *ebpf.Map `ebpf:"origins"`
-	Outcomes       *ebpf.Map `ebpf:"outcomes"`
-	Paths          *ebpf.Map `ebpf:"paths"`
-	Pool           *ebpf.Map `ebpf:"pool"`
-	Refusals       *ebpf.Map `ebpf:"refusals"`
-	ReplicaSets    *ebpf.Map `ebpf:"replica_sets"`
-	Scratches      *ebpf.Map `ebpf:"scratches"`
-	Services       *ebpf.Map `ebpf:"services"`
-	Standby        *ebpf.Map `ebpf:"standby"`
-	Sweeps         *ebpf.Map `ebpf:"sweeps"`
-	TimeoutSets    *ebpf.Map `ebpf:"timeout_sets"`
-	Timers         *ebpf.Map `ebpf:"timers"`
-	Virtuals       *ebpf.Map `ebpf:"virtuals"`
-	XdpPorts       *ebpf.Map `ebpf:"xdp_ports"`
+	Blocks           *ebpf.Map `ebpf:"blocks"`
+	Buckets          *ebpf.Map `ebpf:"buckets"`
+	Cards            *ebpf.Map `ebpf:"cards"`
+	Conns            *ebpf.Map `ebpf:"conns"`
+	Controllers      *ebpf.Map `ebpf:"controllers"`
+	Controls         *ebpf.Map `ebpf:"controls"`
+	CountedRedirects *ebpf.Map `ebpf:"counted_redirects"`
+	DestConns        *ebpf.Map `ebpf:"dest_conns"`
+	DestPersistent   *ebpf.Map `ebpf:"dest_persistent"`
+	DestStats        *ebpf.Map `ebpf:"dest_stats"`
+	DestZero         *ebpf.Map `ebpf:"dest_zero"`
+	Dests            *ebpf.Map `ebpf:"dests"`
+	Devices          *ebpf.Map `ebpf:"devices"`
+	DirtyGroups      *ebpf.Map `ebpf:"dirty_groups"`
+	FirstReplicas    *ebpf.Map `ebpf:"first_replicas"`
+	IngressMacs      *ebpf.Map `ebpf:"ingress_macs"`
+	Leases           *ebpf.Map `ebpf:"leases"`
+	Localities       *ebpf.Map `ebpf:"localities"`
+	MoreStats        *ebpf.Map `ebpf:"more_stats"`
+	Origins          *ebpf.Map `ebpf:"origins"`
+	Outcomes         *ebpf.Map `ebpf:"outcomes"`
+	Paths            *ebpf.Map `ebpf:"paths"`
+	Pool             *ebpf.Map `ebpf:"pool"`
+	Refusals         *ebpf.Map `ebpf:"refusals"`
+	ReplicaSets      *ebpf.Map `ebpf:"replica_sets"`
+	Scratches        *ebpf.Map `ebpf:"scratches"`
+	Services         *ebpf.Map `ebpf:"services"`
+	Standby          *ebpf.Map `ebpf:"standby"`
+	Sweeps           *ebpf.Map `ebpf:"sweeps"`
+	TimeoutSets      *ebpf.Map `ebpf:"timeout_sets"`
+	Timers           *ebpf.Map `ebpf:"timers"`
+	Troubles         *ebpf.Map `ebpf:"troubles"`
+	Virtuals         *ebpf.Map `ebpf:"virtuals"`
+	XdpPorts         *ebpf.Map `ebpf:"xdp_ports"`
 }
 
 func (m *refusalsMaps) Close() error {
 	return _RefusalsClose(
 		m.Blocks,
 		m.Buckets,
+		m.Cards,
 		m.Conns,
 		m.Controllers,
 		m.Controls,
+		m.CountedRedirects,
 		m.DestConns,
 		m.DestPersistent,
 		m.DestStats,
@@ -236,6 +247,7 @@ func (m *refusalsMaps) Close() error {
 		m.Sweeps,
 		m.TimeoutSets,
 		m.Timers,
+		m.Troubles,
 		m.Virtuals,
 		m.XdpPorts,
 	)

@@ -1,12 +1,9 @@
 package datapath
 
 import (
-	"errors"
 	"slices"
 	"testing"
 
-	"github.com/cilium/ebpf"
-	"github.com/cilium/ebpf/link"
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/sys/unix"
 
@@ -28,14 +25,7 @@ func refusingScene(t *testing.T, connections uint32) (*rig, map[string]int) {
 // not counted.
 func TestRefusals(t *testing.T) {
 	r, ends := refusingScene(t, 4096)
-	err := traceRefusals(&r.objects.directorMaps, func(_ string, l link.Link) error {
-		t.Cleanup(func() { must.NoError(t, l.Close()) })
-		return nil
-	})
-	if errors.Is(err, ebpf.ErrNotSupported) {
-		t.Skip(err)
-	}
-	must.NoError(t, err)
+	r.traceRefusals(t)
 	f := families[0]
 	in := f.request(lvs.UDP, routePort)
 

@@ -22,6 +22,8 @@ type Status struct {
 	Down        []string        `json:"down,omitempty"`        // interfaces that are down or have no carrier
 	Detached    []string        `json:"detached,omitempty"`    // interfaces whose hook was removed
 	Deleted     int             `json:"deleted,omitempty"`     // attached interfaces that no longer exist
+	Excess      []string        `json:"excess,omitempty"`      // interfaces without a hook, because too many have one
+	LRO         []string        `json:"lro,omitempty"`         // cards that have LRO on
 	NeedTC      []Interface     `json:"need_tc,omitempty"`     // interfaces that use XDP and no longer suit it
 	OtherVLANs  []string        `json:"other_vlans,omitempty"` // on attached interfaces, but not attached themselves
 	Shared      []SharedHook    `json:"shared,omitempty"`
@@ -73,6 +75,11 @@ func (f folder) status() (*Status, error) {
 	if err := f.addInterfaces(s); err != nil {
 		return nil, err
 	}
+	for at := range s.Interfaces {
+		i := &s.Interfaces[at]
+		i.EffectiveHook, i.EffectiveWhy = i.Hook, i.Why
+	}
+
 	s.Down = downAmong(s.Interfaces)
 	if err := f.addPrograms(s); err != nil {
 		return nil, err
@@ -102,6 +109,10 @@ func (f folder) status() (*Status, error) {
 		return nil, err
 	}
 	if s.Refusals, err = readRefusals(&directorMaps{Refusals: running[directorMapRefusals]}); err != nil {
+		return nil, err
+	}
+	faults := &directorMaps{Cards: running[directorMapCards], Devices: running[directorMapDevices], Controls: running[directorMapControls]}
+	if err := addFallbacks(s.Interfaces, faults); err != nil {
 		return nil, err
 	}
 	s.Counters, err = readCounters(running[directorMapOutcomes], running[directorMapLanes])

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x27d73108
+	directorCRC = 0xa7d07c18
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x22e2a60dd12bb64a
+	directorSum = 0x1b7f06088836cea
 )

@@ -18,6 +18,7 @@ type survey struct {
 	devices  *pins.Devices
 	roster   roster
 	from, to ifaceHooks // recorded in the map "doors", and desired
+	excess   []int      // interfaces that should have a hook, but are too many
 	lost     []int      // interfaces in from that lack one of their programs; lo too
 	links    pinnedLinks
 	natSides []int // interfaces that lead to NAT servers; known only if one may lack its hook
@@ -30,10 +31,15 @@ type survey struct {
 	noRouteDrops uint64
 }
 
+// needs holds what a caller asks of a survey.
+type needs struct {
+	interfaces []string // they need a hook, besides those that the services use
+	mayReset   bool     // a card may get XDP although it has a carrier
+}
+
 // survey reads the host's interfaces and sysctls, and returns where the data path's hooks, interface maps and
-// sysctls differ from what they should be. It changes nothing. The argument "also" names interfaces that need
-// a hook besides those that the services use.
-func (f folder) survey(v *view, also []string) (s *survey, err error) {
+// sysctls differ from what they should be. It changes nothing.
+func (f folder) survey(v *view, n needs) (s *survey, err error) {
 	s = &survey{staleSysctl: !forwardingIsSet()}
 	if s.devices, err = pins.ReadDevices(); err != nil {
 		return nil, err
@@ -54,9 +60,14 @@ func (f folder) survey(v *view, also []string) (s *survey, err error) {
 		s.lost = append(s.lost, loopbackIndex)
 	}
 	s.roster = before.followed(s.devices, s.from)
-	if err := s.chooseHooks(v, also); err != nil {
+	if err := s.chooseHooks(v, n.interfaces); err != nil {
 		return nil, err
 	}
+	s.to, s.excess = s.to.limited(s.from)
+	if !n.mayReset {
+		s.to = s.to.withoutResets(s.devices)
+	}
+
 	changes, err := compareDevices(v.maps, s.devices, s.from)
 	if err != nil {
 		return nil, err

@@ -28,6 +28,7 @@ const (
 	tcMapBindings          = "bindings"
 	tcMapBlocks            = "blocks"
 	tcMapBuckets           = "buckets"
+	tcMapCards             = "cards"
 	tcMapConns             = "conns"
 	tcMapControllers       = "controllers"
 	tcMapControls          = "controls"
@@ -64,6 +65,7 @@ const (
 	tcMapPool              = "pool"
 	tcMapPortRanges        = "port_ranges"
 	tcMapQuestions         = "questions"
+	tcMapReceipts          = "receipts"
 	tcMapRecorders         = "recorders"
 	tcMapRefusals          = "refusals"
 	tcMapReplicaSets       = "replica_sets"
@@ -221,6 +223,7 @@ type tcMapSpecs struct {
 	Bindings       *ebpf.MapSpec `ebpf:"bindings"`
 	Blocks         *ebpf.MapSpec `ebpf:"blocks"`
 	Buckets        *ebpf.MapSpec `ebpf:"buckets"`
+	Cards          *ebpf.MapSpec `ebpf:"cards"`
 	Conns          *ebpf.MapSpec `ebpf:"conns"`
 	Controllers    *ebpf.MapSpec `ebpf:"controllers"`
 	Controls       *ebpf.MapSpec `ebpf:"controls"`
@@ -257,6 +260,7 @@ type tcMapSpecs struct {
 	Pool           *ebpf.MapSpec `ebpf:"pool"`
 	PortRanges     *ebpf.MapSpec `ebpf:"port_ranges"`
 	Questions      *ebpf.MapSpec `ebpf:"questions"`
+	Receipts       *ebpf.MapSpec `ebpf:"receipts"`
 	Recorders      *ebpf.MapSpec `ebpf:"recorders"`
 	Refusals       *ebpf.MapSpec `ebpf:"refusals"`
 	ReplicaSets    *ebpf.MapSpec `ebpf:"replica_sets"`
@@ -332,6 +336,7 @@ type tcMaps struct {
 	Bindings       *ebpf.Map `ebpf:"bindings"`
 	Blocks         *ebpf.Map `ebpf:"blocks"`
 	Buckets        *ebpf.Map `ebpf:"buckets"`
+	Cards          *ebpf.Map `ebpf:"cards"`
 	Conns          *ebpf.Map `ebpf:"conns"`
 	Controllers    *ebpf.Map `ebpf:"controllers"`
 	Controls       *ebpf.Map `ebpf:"controls"`
@@ -368,6 +373,7 @@ type tcMaps struct {
 	Pool           *ebpf.Map `ebpf:"pool"`
 	PortRanges     *ebpf.Map `ebpf:"port_ranges"`
 	Questions      *ebpf.Map `ebpf:"questions"`
+	Receipts       *ebpf.Map `ebpf:"receipts"`
 	Recorders      *ebpf.Map `ebpf:"recorders"`
 	Refusals       *ebpf.Map `ebpf:"refusals"`
 	ReplicaSets    *ebpf.Map `ebpf:"replica_sets"`
@@ -411,6 +417,7 @@ func (m *tcMaps) Close() error {
 		m.Bindings,
 		m.Blocks,
 		m.Buckets,
+		m.Cards,
 		m.Conns,
 		m.Controllers,
 		m.Controls,
@@ -447,6 +454,7 @@ func (m *tcMaps) Close() error {
 		m.Pool,
 		m.PortRanges,
 		m.Questions,
+		m.Receipts,
 		m.Recorders,
 		m.Refusals,
 		m.ReplicaSets,

@@ -168,6 +168,8 @@ func (s upgrader) wire(programs programSet) error {
 	if w.hooks, err = readIfaceHooks(maps.Doors, w.devices); err != nil {
 		return err
 	}
+	w.hooks = w.hooks.withoutResets(w.devices) // XDP may have been detached behind our back
+
 	if err := w.connect(); err != nil {
 		return connectError{err}
 	}

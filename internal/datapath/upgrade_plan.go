@@ -55,6 +55,9 @@ var onLayoutChange = map[string]string{
 	directorMapHandshakeRows: mapCreated, // needed for a second only
 	directorMapSamples:       mapCreated, // needed for seconds only
 	directorMapAskers:        mapCreated, // each request fills it again
+	directorMapReceipts:      mapCreated, // needed for a second only
+	directorMapCards:         mapCreated, // learned again from the drivers
+	directorMapTroubles:      mapCreated,
 	directorMapDevices:       mapConverted,
 	directorMapOutcomes:      mapConverted,
 }

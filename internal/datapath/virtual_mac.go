@@ -12,14 +12,15 @@ import (
 // in bpf/own_mac.h).
 const ingressVirtual = 1 << 48
 
-// virtualMACFlag returns the flag ingressVirtual if the interface is the parent of a macvlan that is up and has a VRRP
-// virtual MAC, and 0 otherwise. Every command that changes the data path checks this again.
-func virtualMACFlag(all []netlink.Link, index int) uint64 {
+// virtualMACFlags returns the flag ingressVirtual for each parent of a macvlan that is up and has a VRRP virtual MAC.
+// Every command that changes the data path checks this again.
+func virtualMACFlags(all []netlink.Link) map[int]uint64 {
+	flags := map[int]uint64{}
 	for _, link := range all {
 		a := link.Attrs()
-		if link.Type() == "macvlan" && a.ParentIndex == index && a.Flags&net.FlagUp != 0 && pins.IsVirtualMAC(a.HardwareAddr) {
-			return ingressVirtual
+		if link.Type() == "macvlan" && a.Flags&net.FlagUp != 0 && pins.IsVirtualMAC(a.HardwareAddr) {
+			flags[a.ParentIndex] = ingressVirtual
 		}
 	}
-	return 0
+	return flags
 }

@@ -85,14 +85,18 @@ func (w *wiring) connectXDP() error {
 	for _, i := range handOverHook.among(w.hooks, w.devices) {
 		err := w.AttachNative(w.programs[directorProgDroverXdp], i)
 		_, taken := errors.AsType[*pins.ForeignProgramError](err)
+		refusal, refused := errors.AsType[*pins.RefusalError](err)
 		switch {
 		case taken && !i.Asked:
 			w.hooks[i.Index] = pins.XDPTaken
 		case taken:
 			return err
-		case errors.Is(err, pins.ErrDriverRefuses):
+		case refused:
 			w.hooks[i.Index] = pins.DriverRefused
 			w.warnings = append(w.warnings, err.Error()+"; it uses TC")
+			if err := w.editCardNotes(func(n cardNotes) { n.Refusals[i.Index] = refusal.Said.Error() }); err != nil {
+				w.warnings = append(w.warnings, err.Error())
+			}
 		case err != nil:
 			return fmt.Errorf("attach to %s at XDP: %w", i.Name, err)
 		}
@@ -114,20 +118,20 @@ func (w *wiring) finish(maps *directorMaps) error {
 		return err
 	}
 	w.reached("unhook")
-	if err := errors.Join(w.dropLegacyHooks(), forgetPair(maps), w.trace(maps)); err != nil {
+	if err := errors.Join(w.dropLegacyHooks(), forgetPair(maps), w.trace(maps), forgetMissedFrames(maps.Cards)); err != nil {
 		return err
 	}
 	return describeDevices(maps, w.hooks) // what a driver takes depends on whether it runs XDP
 }
 
-// trace starts counting the XDP frames that drivers refuse. A failure is only a warning, because forwarding does not
-// depend on it.
+// trace starts watching for XDP frames that drivers refuse. A failure is only a warning, because forwarding by a sound
+// driver does not depend on it.
 func (w *wiring) trace(maps *directorMaps) error {
 	if !w.hooks.useXDP() {
 		return w.dropTraces()
 	}
 	if err := w.watchRefusals(maps); err != nil {
-		w.warnings = append(w.warnings, "packets that a driver drops are not counted: "+err.Error())
+		w.warnings = append(w.warnings, "packets that a driver drops are not counted, and TC can't take over: "+err.Error())
 	}
 	return nil
 }

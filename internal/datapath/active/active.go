@@ -132,6 +132,14 @@ func ReadStatus() (*datapath.Status, error) {
 // Upgrade is datapath.Upgrade. ip_vs is always up to date.
 func Upgrade(force bool) (*datapath.Upgraded, error) { return current().upgrade(force) }
 
+// CompleteLoad is datapath.CompleteLoad. On ip_vs it is Reconcile.
+func CompleteLoad(also ...string) (*datapath.Health, error) {
+	if Current().Kind == IPVS {
+		return Reconcile(also...)
+	}
+	return datapath.CompleteLoad(also...)
+}
+
 // Reconcile is datapath.Reconcile. On ip_vs it undoes a transaction whose process was killed.
 func Reconcile(also ...string) (*datapath.Health, error) { return current().reconcile(also) }
 

@@ -8,8 +8,6 @@
 #include "sweep.h"
 #include "twochoices.h"
 
-#define EBUSY 16
-
 /* start_timer starts the timer, or takes over an older version's timer from its next tick on. It runs a tick itself
  * only if the timer is new, when no other tick can be running. */
 SEC("syscall")
@@ -84,6 +82,16 @@ SEC("syscall")
 int turn_timer(struct turn *t)
 {
 	return tick(t->now);
+}
+
+/* For tests: does what the tracepoints do when a driver has sent or dropped frames. */
+SEC("syscall")
+int judge_one(struct sending *s)
+{
+	struct sending copy = *s;
+
+	judge_sending(&copy);
+	return 0;
 }
 
 /* For tests: returns the server that twos picks for the given random numbers. */

@@ -13,7 +13,7 @@
 #define USES_LOCAL 0x20   /* there is a server on this host, by NAT */
 #define USES_LEASES 0x80      /* there is a VIP of a virtual router */
 #define USES_HOST_MARKS 0x40 /* there is a firewall-mark service, so marks on local packets matter */
-#define USES_BONDS 0x100     /* XDP runs on the ports of a bond */
+#define USES_BONDS 0x100     /* XDP runs on ports: of a bond, or of Hyper-V's card */
 #define USES_ASKERS 0x8000   /* programs: a local client has asked another machine; its next packet repairs a lost bit */
 /* Older versions use the upper 16 bits. */
 
@@ -75,7 +75,7 @@ struct control {
 	__u32 drop_count;      /* programs: new connections seen while drop_rate is set */
 	__u32 await;           /* Go: clock, ms, until which peers may still sync connections; the timer resets it to 0 */
 	__u32 grown;           /* Go only: the map groups that have their full size (map_groups.go) */
-	__u32 changes;         /* Go: counts transactions; each one invalidates the lanes */
+	__u32 changes;         /* counts transactions (Go) and pauses (pause.h); each one invalidates the lanes */
 	__u32 cold_table;      /* the timer: 1 if the connections are too many for the cache; see likely_conn */
 };
 

@@ -50,6 +50,7 @@ const enum tune *unused_tune __attribute__((unused));
 const struct event *unused_event __attribute__((unused));
 const struct suspect *unused_suspect __attribute__((unused));
 const enum adoption *unused_adoption __attribute__((unused));
+const enum failure *unused_failure __attribute__((unused));
 const struct adjustment *unused_adjustment __attribute__((unused));
 #endif
 
@@ -300,7 +301,7 @@ int forward_spliced(struct context *ctx)
 		return end(ctx, &s->packet, repeat_syn_ack(ctx, &s->packet, s->slot));
 #endif
 	finished = splice(ctx, s);
-	return !AT_TC && finished == HANDED_ON ? XDP_PASS : end(ctx, &s->packet, finished);
+	return !AT_TC && finished == LEFT_TO_TC ? XDP_PASS : end(ctx, &s->packet, finished);
 }
 
 SEC(HOOK_SECTION)

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "leave.h"
+#include "receipt.h"
 #include "stages.h"
 
 #define NOTES_PER_SECOND 64    /* per outcome and CPU; the excess is only counted */
@@ -143,7 +144,7 @@ static __always_inline bool is_watched(const struct watch *w, const struct packe
  * set. */
 static __always_inline void show_as_sent(void *frame)
 {
-	struct device *d = device_at(note_in(frame)->row);
+	struct device *d = device_at(handed_row(frame));
 	__u64 to = mac_word(frame);
 	__u64 from = d ? READ(d->mac) : 0;
 
@@ -227,12 +228,20 @@ static __always_inline void record(struct context *ctx, const struct packet *p, 
 		emit_event(ctx, p, finished >> 8);
 }
 
+/* is_for_host reports whether an outcome is one of OUTCOME_PASS_*. */
+static __always_inline bool is_for_host(__u32 outcome)
+{
+	return outcome <= OUTCOME_PASS_STANDBY;
+}
+
 /* end turns the result of finish into the kernel's verdict, and records it if needed. p is the packet as it arrived. */
 static __always_inline int end(struct context *ctx, const struct packet *p, int finished)
 {
 	int verdict = finished & 0xff;
 	struct scratch *s;
 
+	if (is_for_host(finished >> 8))
+		issue_receipt(ctx, true);
 	if (!is_recorded(verdict, finished >> 8) && !watching(control(), WATCH_TRACE | WATCH_CAPTURE))
 		return verdict_of(verdict);
 	s = scratch();

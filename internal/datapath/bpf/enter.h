@@ -2,8 +2,10 @@
 /* What each hook does with a frame before it is parsed. */
 #pragma once
 
+#include "device.h"
 #include "hand_over.h"
 #include "parse.h"
+#include "receipt.h"
 
 #ifdef HOOK_TC
 
@@ -53,22 +55,27 @@ static __always_inline int enter(struct context *ctx, struct packet *p)
 	return prepare(ctx) ? 0 : finish(OUTCOME_PASS_OTHER, XDP_PASS);
 }
 
+static __always_inline int check_buffers(struct context *ctx, enum parsed parsed, const struct packet *p)
+{
+	return 0; /* prepare has pulled the headers */
+}
+
 #else
 
 /* interface_of maps a bond's port to the bond, which is what rules and routes name. Other devices map to themselves.
  * It also copies the bond's MAC to the port's row, which the short path reads. */
 __noinline __u32 interface_of(__u32 device)
 {
-	__u32 *interface = bpf_map_lookup_elem(&xdp_ports, &device);
+	__u32 interface = interface_of_port(device);
 	__u64 *bond_mac, *port_mac;
 
 	if (!interface)
 		return device;
-	bond_mac = bpf_map_lookup_elem(&ingress_macs, interface);
+	bond_mac = bpf_map_lookup_elem(&ingress_macs, &interface);
 	port_mac = bpf_map_lookup_elem(&ingress_macs, &device);
 	if (bond_mac && port_mac && READ(*port_mac) != READ(*bond_mac))
 		WRITE(*port_mac, READ(*bond_mac));
-	return *interface;
+	return interface;
 }
 
 static __always_inline __u32 arrival_interface(struct context *ctx, const struct control *k)
@@ -84,6 +91,39 @@ static __always_inline int enter(struct context *ctx, struct packet *p)
 	if (data + ETH_HLEN <= (void *)(long)ctx->data_end && is_handed_over(data))
 		return finish(OUTCOME_DROP_FORGED, XDP_DROP);
 	return 0;
+}
+
+/* leave_split_frame returns 0 if the first buffer has all that the stages read directly. Otherwise it returns the
+ * frame's result. mlx5 leaves that buffer empty at a large MTU, so even the Ethernet header may be elsewhere. */
+__noinline int leave_split_frame(struct context *ctx)
+{
+	__u64 linear = (void *)(long)ctx->data_end - (void *)(long)ctx->data;
+	struct {
+		__u16 before; /* aligns the note, as the stack requires */
+		struct ethhdr eth;
+	} __attribute__((aligned(8))) h;
+
+	MERGE(linear);
+	if (linear >= LINEAR_HEADERS || linear >= frame_length(ctx) || read_frame(ctx, 0, &h.eth, sizeof(h.eth)))
+		return 0;
+	if (is_handed_over(&h.eth))
+		return finish(OUTCOME_DROP_FORGED, XDP_DROP);
+	if (!has_flow4(h.eth.h_proto) && h.eth.h_proto != bpf_htons(ETH_P_IPV6))
+		return finish(OUTCOME_PASS_OTHER, XDP_PASS);
+
+	issue_receipt(ctx, false);
+	return LEFT_TO_TC;
+}
+
+/* check_buffers returns 0 if XDP can go on with a frame that it has tried to parse, and otherwise the frame's result. */
+static __always_inline int check_buffers(struct context *ctx, enum parsed parsed, const struct packet *p)
+{
+	__u64 linear = (void *)(long)ctx->data_end - (void *)(long)ctx->data;
+
+	MERGE(linear);
+	if (likely(parsed == PARSED_TRANSPORT && ETH_HLEN + p->length <= linear))
+		return 0;
+	return leave_split_frame(ctx);
 }
 
 #endif

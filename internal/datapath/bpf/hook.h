@@ -12,6 +12,7 @@
 #include "addr.h"
 
 #define LOOPBACK_IFINDEX 1
+#define LINEAR_HEADERS 128 /* bytes of a frame: enough for an ICMPv6 error with the ports that it quotes */
 
 /* Of linux/pkt_cls.h. */
 #define TC_ACT_UNSPEC (-1) /* on to the next program, and then to the host */

@@ -6,6 +6,7 @@
  * on the real interface, and bpf_fib_lookup would refuse. */
 #pragma once
 
+#include "device.h"
 #include "question.h"
 
 #define HOP_REFRESH 200     /* ms */
@@ -21,27 +22,6 @@ static __always_inline __u64 mac_word(const __u8 *mac)
 	const __u16 *part = (const __u16 *)mac; /* a MAC is only 2-byte aligned */
 
 	return part[0] | (__u64)part[1] << 16 | (__u64)part[2] << 32;
-}
-
-static __always_inline struct device *device_at(__u32 row)
-{
-	return bpf_map_lookup_elem(&devices, &row);
-}
-
-/* device_row returns the row of an interface, taking a new one if it has none; 0 if all are taken. */
-__noinline __u32 device_row(__u32 ifindex)
-{
-	for (__u32 row = 1; row < MAX_DEVICES; row++) {
-		struct device *d = device_at(row);
-
-		if (!d)
-			return 0;
-		if (READ(d->ifindex) == ifindex)
-			return row;
-		if (!READ(d->ifindex) && !__sync_val_compare_and_swap(&d->ifindex, 0, ifindex))
-			return row;
-	}
-	return 0;
 }
 
 /* A route lookup. Rules and multipath routes may depend on the source, protocol and ports, which are 0 if unknown. */

@@ -47,9 +47,9 @@ static __always_inline int transmit(struct context *ctx, void *frame, const stru
 	__u32 flags = is_question(hop) ? 0 : READ(d->flags);
 
 	put_macs(frame, hop, READ(d->mac));
-	if (flags & DEVICE_TX && d->ifindex == ingress_ifindex_of(ctx))
+	if (sends_back(ctx, d, flags))
 		return XDP_TX;
-	if (flags & DEVICE_TAKES)
+	if (takes_redirects(flags))
 		return bpf_redirect(d->ifindex, 0);
 	return hand_over(frame, HOP_DEVICE(hop), serial);
 }
@@ -112,7 +112,9 @@ static __always_inline int answer_by(struct context *ctx, __u32 ifindex, enum ou
 	struct device *d = device_at(row);
 	void *data = (void *)(long)ctx->data;
 
-	if (row && d && !(READ(d->flags) & DEVICE_TAKES) && data + ETH_HLEN <= (void *)(long)ctx->data_end)
+	if (row && d && sends_back(ctx, d, READ(d->flags)))
+		return finish(outcome, XDP_TX);
+	if (row && d && !takes_redirects(READ(d->flags)) && data + ETH_HLEN <= (void *)(long)ctx->data_end)
 		return finish(outcome, hand_over(data, row, 0));
 #endif
 	return finish(outcome, bpf_redirect(ifindex, 0));

@@ -183,16 +183,17 @@ struct {
 
 struct {
 	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(map_flags, BPF_F_MMAPABLE);
 	__uint(max_entries, MAX_DEVICES);
 	__type(key, __u32);
 	__type(value, struct device);
 } devices SEC(".maps"); /* Go at load; programs add the rows of devices that routes lead to */
 
-/* The devices that run drover_xdp, each with its interface: itself, or the bond that it is a port of. */
+/* The devices that run drover_xdp, each with its interface: itself, or the one that it is a port of. */
 struct {
 	__uint(type, BPF_MAP_TYPE_HASH);
 	__uint(map_flags, BPF_F_NO_PREALLOC);
-	__uint(max_entries, 1024);
+	__uint(max_entries, MAX_DEVICES);
 	__type(key, __u32);
 	__type(value, __u32);
 } xdp_ports SEC(".maps"); /* Go */
@@ -290,6 +291,9 @@ static __always_inline int finish(enum outcome outcome, int verdict)
 	return verdict | (int)outcome << 8;
 }
 
+/* LEFT_TO_TC takes the place of finish's result for a frame that XDP passes without an outcome. TC counts it. */
+#define LEFT_TO_TC (OUTCOMES << 8 | XDP_PASS)
+
 static __always_inline struct scratch *scratch(void)
 {
 	__u32 zero = 0;
@@ -336,4 +340,12 @@ static __always_inline __u32 now_ms(void)
 	struct control *c = control();
 
 	return c ? READ(c->now) : 0;
+}
+
+#define CLOCK_SKEW 1000 /* ms: another CPU may have stored a later time than the one that we have read */
+
+/* is_within reports whether less than span ms have passed since a time. */
+static __always_inline bool is_within(__u32 span, __u32 since, __u32 now)
+{
+	return now - since + CLOCK_SKEW < span + CLOCK_SKEW;
 }

@@ -38,9 +38,9 @@ static __always_inline void set_exit(struct context *ctx, struct lane *l, const 
 	put_macs(l->macs, hop, READ(device->mac));
 	l->out = 0;
 	l->verdict = XDP_REDIRECT;
-	if (flags & DEVICE_TX && device->ifindex == ingress_ifindex_of(ctx))
+	if (sends_back(ctx, device, flags))
 		l->verdict = XDP_TX;
-	else if (flags & DEVICE_TAKES)
+	else if (takes_redirects(flags))
 		l->out = device->ifindex;
 	else
 		l->verdict = hand_over(l->macs, HOP_DEVICE(hop), 0);

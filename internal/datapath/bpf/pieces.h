@@ -18,7 +18,7 @@ struct carried {
 
 static __always_inline bool is_carrier(void *frame)
 {
-	return is_handed_over(frame) && note_in(frame)->row == ROW_CUT;
+	return is_handed_over(frame) && handed_row(frame) == ROW_CUT;
 }
 
 static __always_inline bool read_carried(struct __sk_buff *skb, struct carried *h)

@@ -15,10 +15,10 @@
 /* The source MAC of a frame on the detour. Its destination MAC is the hop's. */
 struct detour {
 	__u16 mark;
-	__u8 row;    /* of the hop's device */
+	__u8 row;    /* of the hop's device: the lowest byte */
 	__u8 to_sum; /* TUNNEL_GUE or TUNNEL_GRE, if that checksum is still to be made; else 0 */
 	__u8 inner;  /* family of the packet inside */
-	__u8 unused;
+	__u8 high_row;
 };
 
 /* leaves_whole reports whether a GSO packet can enter the tunnel unsegmented. UDP in GUE could on a wire. But over
@@ -53,6 +53,7 @@ static __always_inline int begin_detour(struct context *ctx, const struct scratc
 	*(struct detour *)(data + ETH_ALEN) = (struct detour){
 		.mark = DETOUR_MARK,
 		.row = HOP_DEVICE(hop),
+		.high_row = HOP_DEVICE(hop) >> 8,
 		.to_sum = segment_size(ctx) && has_checksum(tunnel) ? TUNNEL_TYPE(tunnel) : 0,
 		.inner = s->packet.family,
 	};
@@ -127,7 +128,7 @@ static __always_inline int end_detour(struct __sk_buff *skb)
 	if (data + ETH_HLEN > (void *)(long)skb->data_end)
 		return XDP_PASS;
 	note = *(struct detour *)(data + ETH_ALEN);
-	d = note.mark == DETOUR_MARK ? device_at(note.row) : NULL;
+	d = note.mark == DETOUR_MARK ? device_at(note.high_row << 8 | note.row) : NULL;
 	if (!d)
 		return XDP_PASS;
 	verdict = transmit(skb, macs, d, mac_word(data), 0);

@@ -5,9 +5,6 @@
 
 #include "splice_client.h"
 
-/* HANDED_ON is the result for a frame that XDP leaves to TC, which counts it. */
-#define HANDED_ON XDP_PASS
-
 /* join_sides sets the differences between the two handshakes, from the server's SYN-ACK. */
 static __always_inline void join_sides(struct splice *x, const struct segment *h)
 {
@@ -77,7 +74,8 @@ static __always_inline int complete(struct context *ctx, struct packet *p, const
 
 	if (data + ETH_HLEN > (void *)(long)ctx->data_end)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-	return hand_over(data, ROW_ENTRY, 0);
+	hand_over(data, ROW_ENTRY, 0);
+	return LEFT_TO_TC;
 }
 
 #endif

@@ -75,6 +75,9 @@ static __always_inline int direct(struct context *ctx, struct packet *p)
 	if (stopped)
 		return stopped;
 	parsed = parse(ctx, p);
+	stopped = check_buffers(ctx, parsed, p);
+	if (stopped)
+		return stopped;
 	if (parsed == PARSED_TRANSPORT)
 		note_chunk(ctx, p);
 	begin(ctx, p);
@@ -103,8 +106,9 @@ SEC(HOOK_SECTION)
 int full_path(struct context *ctx)
 {
 	struct packet p = {};
+	int finished = direct(ctx, &p);
 
-	return end(ctx, &p, direct(ctx, &p));
+	return !AT_TC && finished == LEFT_TO_TC ? XDP_PASS : end(ctx, &p, finished);
 }
 
 /* resume takes a packet that the short path has admitted, or has counted for a tunnel, to the stage that goes on. */

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "defence.h"
+#include "pause.h"
 #include "rate.h"
 #include "alloc.h"
 #include "suspect.h"
@@ -232,6 +233,7 @@ static __always_inline __u32 tick(__u32 now)
 		WRITE(c->await, 0);
 	k->ticks++;
 	estimate_some(k, c, now);
+	update_pauses(now);
 	check_handshakes(now);
 	list_syn_acks(now);
 	if (now - k->judged >= DEFENCE_INTERVAL) {

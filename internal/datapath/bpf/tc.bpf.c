@@ -13,7 +13,7 @@
 /* send_handed sends a frame that XDP has handed over. XDP has counted it. */
 static __always_inline int send_handed(struct __sk_buff *skb, void *frame)
 {
-	__u32 row = note_in(frame)->row;
+	__u32 row = handed_row(frame);
 	struct device *d = device_at(row);
 	__u64 hop = mac_word(frame);
 	__u32 macs[3];
@@ -42,10 +42,12 @@ int take_from_xdp(struct __sk_buff *skb)
 		return TC_ACT_SHOT;
 	}
 	if (is_handed_over(data))
-		return note_in(data)->row == ROW_ENTRY ? to_entry(skb) : verdict_of(send_handed(skb, data));
+		return handed_row(data) == ROW_ENTRY ? to_entry(skb) : verdict_of(send_handed(skb, data));
 	if (skb->tc_index == REPLAYED || is_refused_by_xdp(skb, mac_word(data)))
 		return to_entry(skb);
-	return replay(skb) ? TC_ACT_SHOT : TC_ACT_UNSPEC;
+	if (replay(skb))
+		return TC_ACT_SHOT;
+	return lacks_receipt(skb) ? to_entry(skb) : TC_ACT_UNSPEC;
 }
 
 /* At the egress of all interfaces. */

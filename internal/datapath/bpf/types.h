@@ -165,7 +165,7 @@ struct minima {
 #define MAC_BITS 0xffffffffffffull
 #define HOP_MAC MAC_BITS
 #define HOP_GUESS (1ull << 63) /* a client's hop taken from its last packet, not yet confirmed by a lookup */
-#define MAX_DEVICES 64
+#define MAX_DEVICES 8192 /* half for attached interfaces, and the rest for others that routes lead to */
 
 struct hop {
 	__u64 word;
@@ -239,8 +239,11 @@ struct dest_conns {
 	__u64 word; /* CONNS_OVERLOAD + (inactive << 32) + active; read it with conns_in */
 };
 
-#define DEVICE_TX 0x1      /* XDP_TX reaches the wire (not so on veth) */
-#define DEVICE_TAKES 0x4   /* frames that XDP redirects to it are sent */
+#define DEVICE_TX 0x1             /* Go: XDP_TX reaches the wire (not so on veth) */
+#define DEVICE_TAKES 0x4          /* Go: frames that XDP redirects to it are sent */
+#define DEVICE_HAS_PORTS 0x8      /* Go: XDP runs on its ports, and sees their indexes */
+#define DEVICE_TX_PAUSED 0x100    /* programs: see pause.h */
+#define DEVICE_TAKES_PAUSED 0x200 /* the same */
 
 struct device {
 	__u32 ifindex; /* 0: a free row */

@@ -11,7 +11,6 @@
 #define LONGEST_WAIT 60000 /* ms, while sync is known to lack connections */
 #define NEWS_TIME 3000     /* ms for which sync_news holds */
 #define WAITER_TIME 8000   /* ms for which a sender keeps its row at least: it must send again meanwhile */
-#define CLOCK_SKEW 1000    /* ms by which another CPU's reading of the clock may be later than ours */
 #define WAITER_SETS 4096
 #define SET_WAITERS 7
 
@@ -50,11 +49,6 @@ static __always_inline struct sync_news *the_news(void)
 	__u32 zero = 0;
 
 	return bpf_map_lookup_elem(&sync_news, &zero);
-}
-
-static __always_inline bool is_within(__u32 span, __u32 since, __u32 now)
-{
-	return now - since + CLOCK_SKEW < span + CLOCK_SKEW;
 }
 
 /* note_moved records that the routers move connections to this director. */

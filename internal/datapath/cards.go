@@ -1,0 +1,113 @@
+package datapath
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"slices"
+
+	"github.com/drover-lvs/drover/internal/datapath/pins"
+)
+
+// cardNotes is what the data path remembers about network cards until it is unloaded. The keys are interface indexes.
+type cardNotes struct {
+	HadLRO   map[int]bool   `json:"had_lro,omitempty"`  // the cards whose LRO it has turned off
+	Refusals map[int]string `json:"refusals,omitempty"` // what a driver said when it refused XDP
+}
+
+// readCardNotes returns the notes. Versions before 0.5.0 leave none.
+func (f folder) readCardNotes() (cardNotes, error) {
+	notes := cardNotes{HadLRO: map[int]bool{}, Refusals: map[int]string{}}
+	if err := pins.RefuseShared(pins.StateFolder()); err != nil {
+		return notes, err
+	}
+
+	text, err := os.ReadFile(f.CardsPath())
+	if errors.Is(err, fs.ErrNotExist) {
+		return notes, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &notes)
+	}
+	if err != nil {
+		return notes, fmt.Errorf("read the notes about cards in %s: %w", f.CardsPath(), err)
+	}
+	return notes, nil
+}
+
+// editCardNotes changes the notes. The caller holds the lock.
+func (f folder) editCardNotes(edit func(cardNotes)) error {
+	notes, err := f.readCardNotes()
+	if err != nil {
+		return err
+	}
+
+	edit(notes)
+	if err := writeState(f.CardsPath(), notes); err != nil {
+		return fmt.Errorf("save the notes about cards: %w", err)
+	}
+	return nil
+}
+
+// lroSwitch is the part of pins.Devices that knows about LRO.
+type lroSwitch interface {
+	CardsWithLRO(interfaces []int) []pins.Interface
+	SetLRO(card int, on bool) error
+	KernelForwards(card int) bool
+	Exists(index int) bool
+}
+
+// turnOffLRO turns LRO off for the cards below these interfaces, and returns those cards. A card that keeps it is no
+// error: status reports it.
+func (f folder) turnOffLRO(devices lroSwitch, interfaces []int) (changed []int, warnings []string) {
+	for _, card := range devices.CardsWithLRO(interfaces) {
+		// The note comes first, so that an unload restores what a killed command has changed.
+		err := f.editCardNotes(func(n cardNotes) { n.HadLRO[card.Index] = true })
+		if err == nil {
+			err = devices.SetLRO(card.Index, false)
+		}
+
+		if err != nil {
+			warnings = append(warnings, err.Error())
+			continue
+		}
+		changed = append(changed, card.Index)
+	}
+	return changed, warnings
+}
+
+// restoreLRO turns LRO on again for these cards, unless the kernel has begun to forward their packets. Call it when XDP is
+// detached, because some drivers can't have both.
+func restoreLRO(devices lroSwitch, cards []int) (err error) {
+	for _, card := range cards {
+		if devices.Exists(card) && !devices.KernelForwards(card) {
+			err = errors.Join(err, devices.SetLRO(card, true))
+		}
+	}
+	return err
+}
+
+// restoreCards undoes all that the data path has changed about cards.
+func (f folder) restoreCards() error {
+	notes, err := f.readCardNotes()
+	if err != nil || len(notes.HadLRO) == 0 {
+		return err
+	}
+
+	devices, err := pins.ReadDevices()
+	if err != nil {
+		return err
+	}
+	return restoreLRO(devices, slices.Sorted(maps.Keys(notes.HadLRO)))
+}
+
+// namesWithLRO returns the names of the cards that merge packets for the attached interfaces.
+func namesWithLRO(devices lroSwitch, attached ifaceHooks) (names []string) {
+	for _, card := range devices.CardsWithLRO(attached.indexes()) {
+		names = append(names, card.Name)
+	}
+	return names
+}
