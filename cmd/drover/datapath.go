@@ -48,6 +48,10 @@ Drover attaches at XDP to network cards whose driver has it, and at TC to all
 other devices. --hook overrides that, also for an interface that is already
 attached. On a virtual device, XDP needs senders that compute their checksums.
 
+Attaching or detaching XDP may reset a card's link, and so may turning its LRO
+off, which forwarding needs. The command says so first, and waits up to 15
+seconds for each link to come back.
+
 If the kernel lacks something that BPF needs, the data path is the kernel's
 ip_vs, which needs no interfaces. --data-path chooses by hand. The choice holds
 after an unload and a reboot, until you choose again.`,

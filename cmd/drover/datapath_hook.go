@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -49,15 +50,43 @@ func printLoaded(p *printer, loaded *datapath.Loaded) error {
 	for _, i := range loaded.Interfaces {
 		err = errors.Join(err, p.printf("  %s\n", hookText(i)))
 	}
-	return err
+
+	unchosen := slices.DeleteFunc(slices.Clone(loaded.Interfaces), func(i datapath.Interface) bool { return i.Asked })
+	return errors.Join(err, printRemedies(p, unchosen))
 }
 
-func hookName(i datapath.Interface) string { return strings.ToUpper(string(i.Hook)) }
+// hookName names the hook that carries an interface's traffic.
+func hookName(i datapath.Interface) string {
+	return strings.ToUpper(string(cmp.Or(i.EffectiveHook, i.Hook)))
+}
 
-// hookText formats an interface's hook and the reason for it, as "eth0 uses TC: it carries VLANs". It omits the reason if
-// the data path is of an older version that stores none.
+// hookReason says why that hook carries it. It is empty if the data path is of an older version that stores no reason.
+func hookReason(i datapath.Interface) string {
+	why := cmp.Or(i.EffectiveWhy, i.Why)
+	if i.Detail == "" {
+		return why
+	}
+	return why + " (" + i.Detail + ")"
+}
+
+// hookText formats an interface's hook and the reason for it, as "eth0 uses TC: it carries VLANs".
 func hookText(i datapath.Interface) string {
-	return strings.TrimSuffix(fmt.Sprintf("%s uses %s: %s", i.Name, hookName(i), i.Why), ": ")
+	return strings.TrimSuffix(fmt.Sprintf("%s uses %s: %s", i.Name, hookName(i), hookReason(i)), ": ")
+}
+
+// printRemedies prints the commands that would move each card from TC to XDP. It never folds a command.
+func printRemedies(p *printer, interfaces []datapath.Interface) (err error) {
+	for _, i := range interfaces {
+		if len(i.Remedy) == 0 {
+			continue
+		}
+
+		err = errors.Join(err, p.printf("\n%s\n", p.in(bold, "To give "+i.Name+" XDP, which may reset its link")))
+		for _, command := range i.Remedy {
+			err = errors.Join(err, p.printf("  %s\n", command))
+		}
+	}
+	return err
 }
 
 // hookRows returns the rows of the short data path status that say which hook, XDP or TC, each interface uses.

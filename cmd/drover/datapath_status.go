@@ -31,7 +31,7 @@ func printStatus(p *printer, s *datapath.Status) error {
 			return err
 		}
 	}
-	return printRefusals(p, s.Refusals)
+	return errors.Join(printRefusals(p, s.Refusals), printRemedies(p, s.Interfaces))
 }
 
 func printRefusals(p *printer, refusals []datapath.Refusal) error {
@@ -96,7 +96,7 @@ func interfaceRows(interfaces []datapath.Interface) [][]cell {
 	rows := [][]cell{header("name", "#index", "mode", "hook", "why")}
 	for _, i := range interfaces {
 		mode := cell{text: i.Mode, style: faint}
-		rows = append(rows, []cell{{text: i.Name}, number(uint64(i.Index)), mode, tagCell(hookName(i)), tagCell(i.Why)})
+		rows = append(rows, []cell{{text: i.Name}, number(uint64(i.Index)), mode, tagCell(hookName(i)), tagCell(hookReason(i))})
 	}
 	return rows
 }

@@ -73,7 +73,8 @@ func printShortStatus(p *printer, s *datapath.Status) error {
 	if len(counted) > 0 {
 		err = errors.Join(err, p.printf("\n%s\n", p.in(bold, "Packets")), p.table(foldLastCells(counterRows(counted))))
 	}
-	return errors.Join(err, printRefusals(p, s.Refusals), p.printf("\n%s\n", p.in(faint, "--all also shows programs, maps, and counters at zero.")))
+	err = errors.Join(err, printRefusals(p, s.Refusals), printRemedies(p, s.Interfaces))
+	return errors.Join(err, p.printf("\n%s\n", p.in(faint, "--all also shows programs, maps, and counters at zero.")))
 }
 
 // foldLastCells makes a table fit helpWidth: a long last cell continues in rows of its own.

@@ -138,8 +138,8 @@ func runDirector(ctx context.Context, env *environment, f *directorFlags) error 
 		Loader: loader, Editor: editor, Metrics: cmp.Or(f.metrics, first.Drover.MetricsAddress), PIDFile: f.pid, Process: first.Global.Process,
 		Version: programVersion(), Getenv: env.getenv, Log: logger,
 		DataPath: f.dataPath.Kind, SNMP: f.snmp,
-		LoadDataPath: func(c active.Choice) error {
-			_, err := admin.LoadChosen(env.stderr, c, datapath.Options{Interfaces: f.interfaces, Await: true})
+		LoadDataPath: func(c active.Choice, keepLinks bool) error {
+			_, err := admin.LoadChosen(env.stderr, c, datapath.Options{Interfaces: f.interfaces, Await: true, KeepLinks: keepLinks})
 			return err
 		},
 	})

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/active"
@@ -19,14 +20,22 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
+// loadTime is how long a first load may take. It waits for the link of one card after the other.
+const loadTime = 10 * time.Minute
+
 // A dataPath is the director's handle on the data path. If another version of Drover loaded the data path, the
 // first use upgrades it: the programs are replaced while the maps stay, so nothing is lost.
 type dataPath struct {
 	log     *slog.Logger
-	load    func(active.Choice) error
+	load    func(c active.Choice, keepLinks bool) error
+	extend  func(time.Duration) // asks systemd for more time to start; may be nil
 	chooser *chooser
 	allow   *allow.Part
 	standby startStandby
+
+	// Attaching XDP may reset a link. Only a director that loads the data path does that, and only until VRRP and BGP begin.
+	loaded  atomic.Bool
+	routing atomic.Bool
 
 	problems atomic.Pointer[[]string] // the last that logRepairs saw
 
@@ -91,7 +100,15 @@ func (p *dataPath) loadChosen() error {
 	if err != nil {
 		return err
 	}
-	return p.load(c)
+
+	if !p.routing.Load() && p.extend != nil {
+		p.extend(loadTime)
+	}
+	if err := p.load(c, p.routing.Load()); err != nil {
+		return err
+	}
+	p.loaded.Store(true)
+	return nil
 }
 
 // lookupService returns a service's flags, or lvs.ErrNoService if it is not in the data path, or no data path is loaded.

@@ -13,20 +13,27 @@ func (p *dataPath) forHooks(vrrpOnly bool, setUnable func(map[string]bool)) hook
 	if vrrpOnly {
 		return hookwatch.Options{}
 	}
-	return hookwatch.Options{SetUnable: setUnable, Reconcile: func(also ...string) (*datapath.Health, error) {
-		h, err := active.Reconcile(also...)
-		if err == nil {
-			p.logRepairs(h)
-		}
-		return h, err
-	}}
+	return hookwatch.Options{SetUnable: setUnable, Reconcile: p.reconcile, GatePassed: func() { p.routing.Store(true) }}
+}
+
+func (p *dataPath) reconcile(also ...string) (*datapath.Health, error) {
+	reconcile := active.Reconcile
+	if p.loaded.Load() && !p.routing.Load() {
+		reconcile = active.CompleteLoad
+	}
+
+	h, err := reconcile(also...)
+	if err == nil {
+		p.logRepairs(h)
+	}
+	return h, err
 }
 
 // logRepairs logs the hooks and sysctls that datapath.Reconcile has restored. It also logs each problem that Reconcile could
 // not repair, once, when the problem begins.
 func (p *dataPath) logRepairs(h *datapath.Health) {
 	for _, i := range h.Attached {
-		p.log.Info("attached the data path to an interface that had no hook", "interface", i.Name, "hook", i.Hook)
+		p.log.Info("attached the data path to an interface that had no hook", "interface", i.Name, "hook", i.Hook, "why", i.Why)
 	}
 	if h.SetSysctls {
 		p.log.Warn("a sysctl of lo that the data path needs was changed: set it to 1 again")

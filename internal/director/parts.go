@@ -46,8 +46,9 @@ type parts struct {
 // The order matters: a director must have its services and its peers' connections before it can become MASTER, and must
 // give up its VIPs before connection sync ends.
 func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.Store) *parts {
-	host, path, p := d.Host(), &dataPath{log: o.Log, load: o.LoadDataPath}, &parts{}
-	daemon.AddVital(d, &notify.Lifecycle{Log: o.Log, Abort: ctx.Done(), Extend: daemon.NewSupervisor(o.Getenv).Extend})
+	extend := daemon.NewSupervisor(o.Getenv).Extend
+	host, path, p := d.Host(), &dataPath{log: o.Log, load: o.LoadDataPath, extend: extend}, &parts{}
+	daemon.AddVital(d, &notify.Lifecycle{Log: o.Log, Abort: ctx.Done(), Extend: extend})
 	daemon.AddVital(d, urgency.New(o.Log))
 	path.chooser = daemon.AddVital(d, newChooser(o.Log, o.DataPath, state))
 	path.allow = daemon.AddVital(d, &allow.Part{Log: o.Log, With: path.withAccess})

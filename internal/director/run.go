@@ -27,13 +27,14 @@ import (
 
 // Options holds a director's command-line settings and dependencies.
 type Options struct {
-	Loader       *configfile.Loader        // its Begin must have been called
-	Editor       *configfile.Editor        // from NewEditor
-	DataPath     active.Kind               // --data-path, which overrides the configuration
-	LoadDataPath func(active.Choice) error // called whenever the data path is not loaded
-	Metrics      string                    // HOST:PORT; may be empty
-	PIDFile      string                    // may be empty
-	Process      config.Process            // of the first configuration
+	Loader   *configfile.Loader // its Begin must have been called
+	Editor   *configfile.Editor // from NewEditor
+	DataPath active.Kind        // --data-path, which overrides the configuration
+	// LoadDataPath is called whenever the data path is not loaded. keepLinks is that of datapath.Options.
+	LoadDataPath func(c active.Choice, keepLinks bool) error
+	Metrics      string         // HOST:PORT; may be empty
+	PIDFile      string         // may be empty
+	Process      config.Process // of the first configuration
 	SNMP         snmp.Flags
 	Version      string
 	Getenv       func(string) string

@@ -16,6 +16,7 @@ const (
 	NotForwarding  status.Code = "not_forwarding"
 	NoDefaultRoute status.Code = "no_default_route"
 	DeviceDeleted  status.Code = "interface_deleted"
+	LROIsOn        status.Code = "lro_on"
 	SetupFailed    status.Code = "setup_failed"
 	LeftOut        status.Code = "left_out"
 	ReloadRefused  status.Code = "reload_refused"

@@ -15,6 +15,14 @@ var warnings = []Kind{
 		Text{"数据面缺少一个接口", "", `请恢复该接口；若不再使用，请在 $director 上运行 "drover datapath load"`},
 	},
 	{
+		LROIsOn, status.Warning, AnyDirector,
+		Text{
+			"$interface has LRO on", "the packets that it merges are too big to forward",
+			`run "drover datapath load" on $director, which may reset the link`,
+		},
+		Text{"$interface 开启了 LRO", "它合并出的报文过大，无法转发", `请在 $director 上运行 "drover datapath load"，链路可能会重置`},
+	},
+	{
 		ServerNeeded, status.Warning, Here,
 		Text{"$server asks to be drained, but stays in $service", "the pool can't spare it", "bring another server back before it stops"},
 		Text{"$server 请求排空，但仍留在 $service 中", "服务器池不能没有它", "请在它停机前恢复另一台服务器"},

@@ -73,6 +73,7 @@ type Hooks struct {
 	Lost    []string `json:"lost,omitempty"`    // interfaces whose hook has been removed
 	Deleted int      `json:"deleted,omitempty"` // attached interfaces that no longer exist
 	Error   string   `json:"error,omitempty"`   // why the data path does not work on any interface
+	LRO     []string `json:"lro,omitempty"`     // cards that have LRO on
 	// the address families whose NAT replies are dropped, because this host has no default route
 	NoDefaultRoute []string `json:"no_default_route,omitempty"`
 }

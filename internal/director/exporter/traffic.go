@@ -13,6 +13,8 @@ var (
 	kind     = describe("drover_datapath_info", "1 for the data path in use: bpf or ip_vs.", "kind")
 	attached = describe("drover_datapath_attached", "1 for each interface of the data path.", "interface", "mode")
 	hooks    = describe("drover_datapath_hook_info", "1 for the hook of each interface: xdp or tc.", "interface", "hook")
+	carrying = describe("drover_datapath_effective_hook_info", "1 for the hook that carries each interface's traffic, with the reason.",
+		"interface", "hook", "reason")
 	refused  = describe("drover_datapath_device_drops_total", "Packets that a device did not send.", "interface", "reason")
 	entries  = describe("drover_datapath_table_entries", "Entries of the connection table that are in use.")
 	capacity = describe("drover_datapath_table_capacity", "Entries that the connection table has room for.")
@@ -70,6 +72,7 @@ func (s sink) dataPath(status *datapath.Status) {
 		}
 		s.gauge(attached, 1, i.Name, i.Mode)
 		s.gauge(hooks, 1, i.Name, string(i.Hook))
+		s.gauge(carrying, 1, i.Name, string(i.EffectiveHook), i.EffectiveWhy)
 	}
 	for _, r := range status.Refusals {
 		s.counter(refused, r.Packets, r.Interface, r.Reason)

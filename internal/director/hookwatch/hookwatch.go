@@ -23,6 +23,8 @@ type Options struct {
 	Reconcile func(also ...string) (*datapath.Health, error)
 	// SetUnable receives the names of the VRRP instances whose packets this director can't forward, when they change.
 	SetUnable func(instances map[string]bool)
+	// GatePassed is called once, after the Gate's check and before VRRP and BGP begin. It may be nil.
+	GatePassed func()
 }
 
 // A Part repairs the data path's hooks and sysctls, and reports what it can't repair.
@@ -103,7 +105,7 @@ func faultsOf(h *datapath.Health, n *needs) *status.Hooks {
 	case h == nil:
 		return &status.Hooks{}
 	}
-	faults := &status.Hooks{Lost: slices.Sorted(maps.Keys(h.Unhooked)), Deleted: len(h.Missing)}
+	faults := &status.Hooks{Lost: slices.Sorted(maps.Keys(h.Unhooked)), Deleted: len(h.Missing), LRO: h.LRO}
 	if h.Sysctls != nil {
 		faults.Error = h.Sysctls.Error()
 	}
@@ -138,6 +140,10 @@ func (g *Gate) Set(c *config.Config) {
 		if g.part.options.Reconcile != nil && g.part.needs.Load().services {
 			g.part.suspect = true // no time for a second check
 			_ = g.part.check()    // Run reports an error that lasts
+		}
+
+		if g.part.options.GatePassed != nil {
+			g.part.options.GatePassed()
 		}
 	})
 }

@@ -39,6 +39,9 @@ func (j *judge) director() {
 	if j.Hooks.Deleted > 0 {
 		j.add(problem.DeviceDeleted, unknown, nil)
 	}
+	for _, name := range j.Hooks.LRO {
+		j.add(problem.LROIsOn, unknown, status.Values{"interface": name})
+	}
 	j.setup()
 	for _, l := range j.LeftOut {
 		j.add(problem.LeftOut, unknown, status.Values{"item": l.String()})

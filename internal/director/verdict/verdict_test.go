@@ -81,6 +81,7 @@ var cases = []struct {
 		"all down", func(s site) { s.down(0); s.down(1); s.Machines = nil }, "critical service_down server_down",
 		`web has no real server left (since 02:59:01): 192.0.2.12:80 is down (refused); run "drover checks --why 192.0.2.12" on this director.`,
 	},
+	{"LRO", func(s site) { s.Hooks.LRO = []string{"eth0"} }, "warning lro_on", ""},
 	{"ha_suspend", func(s site) { s.down(0); s.down(1); s.web.Suspended = true }, "ok", ""},
 	{"no quorum", func(s site) { s.web.Needed = 2; s.down(0) }, "warning server_down quorum_lost", ""},
 	{"sorry", func(s site) { s.web.Needed, s.web.Sorry = 2, &status.SorryStatus{}; s.down(0) }, "critical sorry_serves", ""},
