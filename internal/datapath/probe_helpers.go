@@ -19,6 +19,7 @@ var requiredHelpers = map[ebpf.ProgramType][]asm.BuiltinFunc{
 	ebpf.Syscall: {
 		asm.FnMapLookupElem, asm.FnKtimeGetNs, asm.FnGetSmpProcessorId, asm.FnRingbufReserve, asm.FnRingbufSubmit,
 		asm.FnTimerInit, asm.FnTimerSetCallback, asm.FnTimerStart, asm.FnLoop, asm.FnMapLookupPercpuElem,
+		asm.FnMapUpdateElem,
 	},
 	ebpf.XDP: slices.Concat(packetHelpers, []asm.BuiltinFunc{
 		asm.FnXdpAdjustHead, asm.FnXdpAdjustTail, asm.FnXdpGetBuffLen, asm.FnXdpLoadBytes, asm.FnXdpStoreBytes,

@@ -98,6 +98,9 @@ func runsRelay(linkPin string, array *ebpf.Map) (bool, error) {
 		return false, err
 	}
 	program, err := ebpf.NewProgramFromID(ebpf.ProgramID(id))
+	if errors.Is(err, fs.ErrPermission) { // it needs CAP_SYS_ADMIN
+		return false, nil // a new relay is right in any case, at the price of a reset
+	}
 	if err != nil {
 		return false, fmt.Errorf("open the program of %s: %w", filepath.Base(linkPin), err)
 	}
