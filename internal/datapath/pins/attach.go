@@ -145,7 +145,7 @@ func (d *Devices) attachNative(program *ebpf.Program, to Interface, pin string) 
 	}
 
 	switch {
-	case d.hasDriver(to.Index, restartingDrivers...):
+	case d.needsRelay(to.Index):
 		return withRelay(program, pin, attachWithReset)
 	case linked:
 		return attach(program)

@@ -101,6 +101,18 @@ func TestDriversWithRules(t *testing.T) {
 	}
 }
 
+func TestNeedsRelay(t *testing.T) {
+	r := newRack(t)
+	swaps, unknown := r.card("eth0", "igb"), r.card("eth1", "unheard_of")
+	mixed, virtual := r.master("bond0", &netlink.Bond{}, r.card("p1", "igb"), r.card("p2", "bnxt_en")), r.add("v", &netlink.Veth{})
+
+	d := r.devices()
+	got := []bool{d.needsRelay(swaps.Index), d.needsRelay(unknown.Index), d.needsRelay(mixed.Index), d.needsRelay(virtual.Index)}
+	if !slices.Equal(got, []bool{false, true, true, false}) {
+		t.Errorf("igb, an unknown driver, a bond with bnxt_en, a veth: %v", got)
+	}
+}
+
 // TestHyperV: the card hands its XDP program to a virtual function, which is its port.
 func TestHyperV(t *testing.T) {
 	r := newRack(t)

@@ -25,8 +25,9 @@ const (
 // ixgbeCPUs is the most possible CPUs with which ixgbe runs XDP (ixgbe_xdp_setup).
 const ixgbeCPUs = 128
 
-// restartingDrivers close and open the card even to replace one XDP program by another (bnxt_xdp_set, qede_xdp_set).
-var restartingDrivers = []string{"bnxt_en", "qede"}
+// swappingDrivers are known to replace one XDP program by another without a reset. bnxt_en and qede restart the card for
+// that, and so does ice in Linux 6.1.
+var swappingDrivers = []string{"ena", "hv_netvsc", "i40e", "igb", "ixgbe", "mlx5_core", "virtio_net", "vmxnet3"}
 
 // singleBufferMTU returns the largest MTU whose frames fit a page, together with XDP's headroom and the kernel's own data.
 func singleBufferMTU() int { return os.Getpagesize() - 598 }
@@ -49,6 +50,13 @@ func (d *Devices) driverOf(card netlink.Link) string {
 func (d *Devices) hasDriver(index int, drivers ...string) bool {
 	return slices.ContainsFunc(d.Cards(index), func(card netlink.Link) bool {
 		return slices.Contains(drivers, d.driverOf(card))
+	})
+}
+
+// needsRelay reports whether any of an interface's cards may be reset when its XDP program is replaced.
+func (d *Devices) needsRelay(index int) bool {
+	return slices.ContainsFunc(d.Cards(index), func(card netlink.Link) bool {
+		return !slices.Contains(swappingDrivers, d.driverOf(card))
 	})
 }
 

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A relay stands between a driver and our XDP program, if the driver would reset its link to replace a program. It only
+// A relay stands between a driver and our XDP program, if the driver may reset its link to replace a program. It only
 // makes a tail call. An upgrade then changes the relay's program array, and the driver knows nothing of it.
 
 // RelayPrefix is the name prefix of a relay's pinned program array. The name of the link's pin follows.
