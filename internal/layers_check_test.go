@@ -158,7 +158,7 @@ func TestFaults(t *testing.T) {
 			"github.com/drover-lvs/drover/internal/net/vrrp imports github.com/drover-lvs/drover/internal/lvs: layer net/vrrp may use only [text/charset sys/loop] of ours",
 		}},
 		{"a folder of such a layer", in + "lab", []string{in + "lvs/schedule/hash"}, []string{
-			"github.com/drover-lvs/drover/internal/lab imports github.com/drover-lvs/drover/internal/lvs/schedule/hash: layer lab may use only [sys/atomicfile sys/sleep sys/namespace sys/process sys/rtnl sys/sysctl lvs net/syncdaemon net/trust datapath/pins datapath agent/realserver] of ours",
+			"github.com/drover-lvs/drover/internal/lab imports github.com/drover-lvs/drover/internal/lvs/schedule/hash: layer lab may use only [sys/ethtool sys/atomicfile sys/sleep sys/namespace sys/process sys/rtnl sys/sysctl lvs net/syncdaemon net/trust datapath/pins datapath agent/realserver] of ours",
 		}},
 		{"a program from below", in + "lab", []string{module + "/cmd/drover"}, []string{
 			"github.com/drover-lvs/drover/internal/lab imports github.com/drover-lvs/drover/cmd/drover: nothing imports a program or a test",

@@ -234,3 +234,42 @@ func TestHookFlags(t *testing.T) {
 		check(t, "hook", want, got)
 	}
 }
+
+// TestStatusOfCards: status names the hook that carries the traffic, and what would give a card XDP.
+func TestStatusOfCards(t *testing.T) {
+	s := datapath.Status{
+		ThisVersion: true, HasPair: true, Capacity: 1024, LRO: []string{"eth1"},
+		Interfaces: []datapath.Interface{
+			{
+				Name: "eth0", Index: 2, Hook: "xdp", Why: "its driver has XDP",
+				EffectiveHook: "tc", EffectiveWhy: "sending by XDP failed: it has no transmit queue for XDP",
+				Detail: "XDP stays attached, and is tried again in 4 s",
+			},
+			{
+				Name: "eth1", Index: 3, Hook: "tc", Why: "its driver refused XDP", Detail: "invalid argument; its MTU is above 1500",
+				Remedy: []string{"ip link set eth1 mtu 1500", "drover datapath load --hook auto -i eth1"},
+			},
+		},
+	}
+	const want = `Data path: 1 problem
+  ! eth1 has LRO on, which makes packets too big to forward: run drover datapath
+    load, which may reset its link
+  interfaces   eth0 uses TC: sending by XDP failed: it has no transmit queue for
+               XDP (XDP stays attached, and is tried again in 4 s)
+               eth1 uses TC: its driver refused XDP (invalid argument; its MTU
+               is above 1500)
+  connections  0 of 1,024 (0.0 %)
+  packets      0 forwarded, 0 dropped
+
+To give eth1 XDP, which may reset its link
+  ip link set eth1 mtu 1500
+  drover datapath load --hook auto -i eth1
+
+--all also shows programs, maps, and counters at zero.
+`
+	var text strings.Builder
+	must.NoError(t, printShortStatus(&printer{w: &text}, &s))
+	if diff := cmp.Diff(want, text.String()); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}

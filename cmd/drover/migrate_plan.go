@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/active"
@@ -82,7 +83,30 @@ func planMigration(ctx context.Context, host *migrate.Machine, f *migrateFlags) 
 	case p.To == active.BPF && (journal == nil || journal.To == active.BPF || !pins.HasDirector()):
 		p.importRules(ctx)
 	}
+
+	p.noteResets(f.load)
 	return p, err
+}
+
+// noteResets names the links that the move may reset.
+func (p *migratePlan) noteResets(load datapath.Options) {
+	if len(load.Interfaces) == 0 {
+		load.Interfaces = p.interfaces
+	}
+
+	// The move itself reports an error.
+	var names []string
+	switch {
+	case p.To == active.IPVS:
+		names, _ = datapath.ResetsAtUnload()
+	case !pins.HasDirector():
+		names, _ = datapath.ResetsAtLoad(load)
+	}
+
+	if len(names) > 0 {
+		p.Notes = append(p.Notes, "The move may reset the link of "+strings.Join(names, ", ")+" for some seconds. "+
+			"In a pair, move the director that is BACKUP.")
+	}
 }
 
 // forwardingPath returns the data path that has the whole table.

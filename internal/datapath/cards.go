@@ -18,6 +18,8 @@ type cardNotes struct {
 	Refusals map[int]string `json:"refusals,omitempty"` // what a driver said when it refused XDP
 }
 
+func (n cardNotes) hadLRO() []int { return slices.Sorted(maps.Keys(n.HadLRO)) }
+
 // readCardNotes returns the notes. Versions before 0.5.0 leave none.
 func (f folder) readCardNotes() (cardNotes, error) {
 	notes := cardNotes{HadLRO: map[int]bool{}, Refusals: map[int]string{}}
@@ -101,7 +103,7 @@ func (f folder) restoreCards() error {
 	if err != nil {
 		return err
 	}
-	return restoreLRO(devices, slices.Sorted(maps.Keys(notes.HadLRO)))
+	return restoreLRO(devices, notes.hadLRO())
 }
 
 // namesWithLRO returns the names of the cards that merge packets for the attached interfaces.

@@ -63,8 +63,7 @@ func TestLROComesBack(t *testing.T) {
 
 	delete(cards.lro, unplugged)
 	cards.fixed = 0
-	noted := slices.Collect(maps.Keys(must.Get(f.readCardNotes()).HadLRO))
-	must.NoError(t, restoreLRO(cards, noted))
+	must.NoError(t, restoreLRO(cards, must.Get(f.readCardNotes()).hadLRO()))
 	want = map[int]bool{plain: true, forwarding: false, fixed: true, wasOff: false, unused: true}
 	if diff := cmp.Diff(want, cards.lro); diff != "" {
 		t.Errorf("LRO after an unload (-want +got):\n%s", diff)
@@ -100,6 +99,21 @@ func TestWithoutResets(t *testing.T) {
 		if err != nil || got[live] != want {
 			t.Errorf("a load with KeepLinks %t: %q, %v; want %q", keepLinks, got[live], err, want)
 		}
+	}
+}
+
+func TestResets(t *testing.T) {
+	card := func(name string, flags uint32) netlink.Link {
+		return &netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: name, ParentDev: "0000:00:03.0", RawFlags: flags}}
+	}
+	devices := &pins.Devices{ByIndex: map[int]netlink.Link{
+		2: card("xdp", unix.IFF_LOWER_UP), 3: card("lro", unix.IFF_LOWER_UP), 4: card("tc", unix.IFF_LOWER_UP), 5: card("down", 0),
+	}}
+	hooks := ifaceHooks{2: pins.DriverHasXDP, 3: pins.AskedForTC, 4: pins.AskedForTC, 5: pins.DriverHasXDP}
+
+	const unplugged = 6
+	if got := hooks.resets([]int{2, 3, unplugged}, devices); !slices.Equal(got, []string{"lro", "xdp"}) {
+		t.Errorf("links that may be reset: %q", got)
 	}
 }
 

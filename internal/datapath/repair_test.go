@@ -76,6 +76,7 @@ func TestInterfaceMovedAway(t *testing.T) {
 	status, err := ReadStatus()
 	must.NoError(t, err)
 	want := []Interface{{Name: backName, Index: links.Device(t, backName).Attrs().Index, Mode: pins.ModeGeneric, Hook: pins.TC, Why: pins.VirtualDevice.String()}}
+	want[0].EffectiveHook, want[0].EffectiveWhy = want[0].Hook, want[0].Why
 	if diff := cmp.Diff(want, status.Interfaces); diff != "" {
 		t.Errorf("interfaces (-want +got):\n%s", diff)
 	}

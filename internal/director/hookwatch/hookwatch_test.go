@@ -123,3 +123,27 @@ func TestHooksTheWayFromEachRouter(t *testing.T) {
 		t.Errorf("the interfaces that need a hook (-want +got):\n%s", diff)
 	}
 }
+
+// The director may reset links until the gate is passed, so that comes after the check, and also without one.
+func TestGateIsPassedLast(t *testing.T) {
+	for want, c := range map[string]*config.Config{"check pass [eth0]": site(), "pass []": {}} {
+		var steps []string
+		p := New(Options{
+			Reconcile: func(...string) (*datapath.Health, error) {
+				steps = append(steps, "check")
+				return &datapath.Health{LRO: []string{"eth0"}}, nil
+			},
+			GatePassed: func() { steps = append(steps, "pass") },
+		})
+
+		gate := p.Gate()
+		gate.Set(c)
+		gate.Set(c) // a reload
+
+		var s status.Snapshot
+		p.Status().(status.Section)(&s)
+		if got := fmt.Sprint(strings.Join(steps, " "), " ", s.Hooks.LRO); got != want {
+			t.Errorf("steps and cards with LRO: %q, want %q", got, want)
+		}
+	}
+}
