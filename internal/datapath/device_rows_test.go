@@ -82,7 +82,7 @@ func TestStoreDevice(t *testing.T) {
 
 func TestManyInterfaces(t *testing.T) { loadMany(t, 70) }
 
-func TestSlowMostInterfaces(t *testing.T) {
+func TestSoakMostInterfaces(t *testing.T) {
 	tier.Slow(t)
 	loadMany(t, maxInterfaces)
 
@@ -117,6 +117,8 @@ func loadMany(t *testing.T, count int) {
 	}
 	loaded, err := Load(Options{Connections: 2 * maxInterfaces})
 	must.NoError(t, err)
+	// The kernel would remove the hooks with the namespace, and block all changes to any network meanwhile.
+	t.Cleanup(func() { must.NoError(t, Unload()) })
 	if len(loaded.Interfaces) != count || len(loaded.Warnings) > 0 {
 		t.Fatalf("%d interfaces, with the warnings %q", len(loaded.Interfaces), loaded.Warnings)
 	}

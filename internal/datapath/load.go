@@ -97,16 +97,19 @@ func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, e
 	if o.Connections == 0 {
 		o.Connections = DefaultConnections
 	}
+	if err := checkCapacity(o.Connections); err != nil {
+		return nil, err
+	}
 	if warnings, err = f.enableForwarding(); err != nil {
 		return nil, err
 	}
-	w := wiring{upgrader: upgrader{folder: f}}
-	if w.devices, err = pins.ReadDevices(); err != nil {
+
+	plan, err := f.planHooks(o, func(*pins.Devices) (ifaceHooks, []Interface) { return ifaceHooks{}, interfaces })
+	if err != nil {
 		return nil, err
 	}
-	if w.hooks, w.warnings, err = o.chooseHooks(ifaceHooks{}, interfaces, w.devices); err != nil {
-		return nil, err
-	}
+	w := wiring{upgrader: upgrader{folder: f}, devices: plan.devices, hooks: plan.hooks, warnings: plan.warnings}
+
 	cpus, err := ebpf.PossibleCPU()
 	if err != nil {
 		return nil, fmt.Errorf("count the CPUs: %w", err)
@@ -128,9 +131,6 @@ func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, e
 	if err := startTimer(objects.StartTimer); err != nil {
 		return nil, err
 	}
-
-	_, stubborn := f.turnOffLRO(w.devices, w.hooks.indexes()) // first, because some drivers refuse XDP with it
-	w.warnings = append(w.warnings, stubborn...)
 	if err := w.apply(&objects.directorMaps); err != nil {
 		return nil, err
 	}
@@ -139,25 +139,6 @@ func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, e
 		return nil, err
 	}
 	return append(warnings, w.warnings...), f.pinAll(objects, w.programs)
-}
-
-// chooseHooks returns the hooks that result from attaching to these interfaces too. If they are too many, it fails for an
-// interface that the user has named, and leaves any other out with a warning.
-func (o Options) chooseHooks(attached ifaceHooks, interfaces []Interface, devices *pins.Devices) (ifaceHooks, []string, error) {
-	hooks, warnings := attached.with(interfaces, o.Hook, devices)
-	if o.KeepLinks {
-		hooks = hooks.withoutResets(devices)
-	}
-
-	hooks, excess := hooks.limited(attached)
-	for _, index := range excess {
-		err := fmt.Errorf("%s gets no hook: %w", devices.ByIndex[index].Attrs().Name, errTooManyInterfaces)
-		if len(pins.NamesOrDefault(o.Interfaces)) > 0 {
-			return nil, nil, err
-		}
-		warnings = append(warnings, err.Error())
-	}
-	return hooks, warnings, nil
 }
 
 // enrol adds the attached interfaces to the roster, the list of interfaces that should have a hook, and saves it. If
@@ -211,46 +192,55 @@ func (f folder) loadMore(o Options, interfaces []Interface) (*Loaded, error) {
 		return nil, err
 	}
 	r = r.followed(devices, from)
-	listed, _ := r.hooks(devices, from, nil, nil).limited(from) // reconcile reports the others
 	if len(o.Interfaces) == 0 {
 		for _, name := range r.missing(devices) { // this is how the user says that they are gone for good
 			delete(r.Interfaces, name)
 		}
-		if len(listed) > 0 {
-			interfaces = listed.interfaces(devices)
-		} else {
+		if len(r.hooks(devices, from, nil, nil)) == 0 {
 			r.Auto = len(pins.NamesOrDefault(nil)) == 0
 		}
 	}
+
 	var before Status
 	if err := f.addInterfaces(&before); err != nil {
 		return nil, err
 	}
-	to, advice, err := o.chooseHooks(listed, interfaces, devices)
+
+	plan, err := f.planHooks(o, func(devices *pins.Devices) (ifaceHooks, []Interface) {
+		listed, _ := r.hooks(devices, from, nil, nil).limited(from) // reconcile reports the others
+		if len(o.Interfaces) == 0 && len(listed) > 0 {
+			return listed, listed.interfaces(devices)
+		}
+		return listed, interfaces
+	})
 	if err != nil {
 		return nil, err
 	}
-	if to.useXDP() && !f.hasXDP() {
-		if err := f.loadXDP(); err != nil {
-			return nil, err
-		}
-	}
 
-	hadLRO, stubborn := f.turnOffLRO(devices, to.indexes())
-	more, err := upgrader{folder: f}.rewire(devices, from, to)
+	more, err := f.changeHooks(plan.devices, from, plan.hooks)
 	if err != nil {
-		return nil, errors.Join(err, restoreLRO(devices, hadLRO))
+		return nil, errors.Join(err, restoreLRO(plan.devices, plan.hadLRO))
 	}
-	if err := f.enrol(r, o, devices, to); err != nil {
+	if err := f.enrol(r, o, plan.devices, plan.hooks); err != nil {
 		return nil, err
 	}
 	h, err := f.reconcile(needs{mayReset: !o.KeepLinks}) // for new interfaces that the user did not name
 	if err != nil {
 		return nil, err
 	}
-	loaded, err := f.loaded(slices.Concat(warnings, advice, stubborn, more, h.Problems()), true)
+	loaded, err := f.loaded(slices.Concat(warnings, plan.warnings, more, h.Problems()), true)
 	loaded.Changed = !maps.Equal(from, h.hooks) || len(before.Detached) > 0
 	return loaded, err
+}
+
+// changeHooks is rewire, but first loads the XDP programs if the new hooks need them.
+func (f folder) changeHooks(devices *pins.Devices, from, to ifaceHooks) (warnings []string, err error) {
+	if to.useXDP() && !f.hasXDP() {
+		if err := f.loadXDP(); err != nil {
+			return nil, err
+		}
+	}
+	return upgrader{folder: f}.rewire(devices, from, to)
 }
 
 // loadXDP adds the XDP programs to a loaded data path. It uses the data path's upgrade procedure, so the process can safely

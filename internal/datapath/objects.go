@@ -46,11 +46,17 @@ func bucketsFor(connections uint32) uint32 {
 	return max(n, 2)
 }
 
+func checkCapacity(connections uint32) error {
+	if connections < minConnections || connections > maxConnections {
+		return fmt.Errorf("a connection table of %d entries: expected %d to %d", connections, minConnections, maxConnections)
+	}
+	return nil
+}
+
 // sizedSpec returns the director's BPF object with its maps sized for the given number of connections.
 func sizedSpec(connections uint32) (*ebpf.CollectionSpec, error) {
-	if connections < minConnections || connections > maxConnections {
-		return nil, fmt.Errorf("a connection table of %d entries: expected %d to %d",
-			connections, minConnections, maxConnections)
+	if err := checkCapacity(connections); err != nil {
+		return nil, err
 	}
 	spec, err := loadDirector()
 	if err != nil {

@@ -75,10 +75,13 @@ var directorSlices = []slice{
 		slow + "./internal/datapath/... ./internal/lvs/...",
 	)},
 	{name: "datapath-search", tier: soakOnly, timeout: 4 * time.Hour, needs: slowLabs, atOnce: 2, commands: run(
-		"go test -run=^TestSoak ./internal/datapath -cookie-age",
+		"go test -run=^TestSoak -skip=MostInterfaces ./internal/datapath -cookie-age",
 		"go test -run=UnderChurn|Modelled|States|Mutated ./internal/datapath -seed=$SEED -churn=10m -rapid.checks=2000",
 		"go test -run=^TestSlowRandomRulesets$ ./internal/lvs/firewall -first-seed=$SEED -seeds=3000",
 		"go test -run=^TestSimulation ./internal/director/weights -seeds=100",
+	)},
+	{name: "datapath-interfaces", tier: soakOnly, timeout: 30 * time.Minute, needs: labs, commands: run(
+		"go test -run=^TestSoakMostInterfaces$ ./internal/datapath",
 	)},
 	{name: "system-guide", tier: rotating, timeout: 30 * time.Minute, needs: slowLabs, paths: "docs/guide/ cmd/", commands: run(
 		"go test -run=^TestSlowGuide$ ./test/system",
