@@ -52,6 +52,7 @@ func (r *releasePath) entry(t *testing.T, hook benchHook, maps *directorMaps) *e
 	}
 	spec, err := ebpf.LoadCollectionSpecFromReader(bytes.NewReader(object))
 	must.NoError(t, err)
+	spec.Maps[directorMapDevices].Flags = maps.Devices.Flags() // its rows are the same, but only ours can be mapped
 	shared := shareMaps(spec, maps).MapReplacements
 	for name, m := range shared {
 		if m.Type() == ebpf.ProgramArray || onLayoutChange[name] == mapCreated && spec.Maps[name].Compatible(m) != nil {
