@@ -129,7 +129,7 @@ var layers = []layer{
 
 	{"agent/wire", []string{"text/progress", "net/control", "net/remote", "daemon/status"}},
 	{"agent/tabledef", nil},
-	{"agent/realserver", agentPart("sys/namespace", "sys/sleep", "lvs", "lvs/firewall", "datapath/pins", "datapath/loader", "doctor")},
+	{"agent/realserver", agentPart("sys/namespace", "sys/sleep", "lvs", "lvs/firewall", "text/shell", "datapath/pins", "datapath/loader", "doctor")},
 	{"agent/checkup", agentPart("daemon/status", "daemon/problem", "doctor", "agent/realserver", "lvs", "lvs/firewall")},
 	{"agent/filesync", agentPart("sys/atomicfile", "sys/sleep", "net/remote")},
 	{"agent/mariadb", agentPart("agent/tabledef", "sys/atomicfile", "sys/sleep", "text/charset", "net/flavor", "net/remote")},

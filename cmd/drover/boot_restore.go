@@ -2,9 +2,12 @@ package main
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/drover-lvs/drover/internal/agent/realserver"
 	"github.com/drover-lvs/drover/internal/datapath/active"
 	"github.com/drover-lvs/drover/internal/datapath/rules"
 )
@@ -12,7 +15,11 @@ import (
 // restoreMachine restores the real server setup, data path and VIPs that `drover save --boot` has saved. The VIPs come last,
 // so that no client arrives before its service exists.
 func restoreMachine(cmd *cobra.Command, env *environment, boot bool, saved *rules.Saved) error {
-	if err := runLine(env, saved.Boot.RealServer); err != nil {
+	realServer := saved.Boot.RealServer
+	if boot && isRealServer() {
+		realServer = withoutHook(realServer) // an upgrade comes here too, and must reset no link
+	}
+	if err := runLine(env, realServer); err != nil {
 		return err
 	}
 	if saved.Empty() && !saved.Boot.ForDirector() {
@@ -49,4 +56,18 @@ func runLine(env *environment, words []string) error {
 	root := newRootCommand(env)
 	root.SetArgs(words)
 	return root.Execute()
+}
+
+// isRealServer reports whether `drover realserver up` has run since the boot.
+func isRealServer() bool {
+	record, err := realserver.DefaultRecord()
+	if err == nil {
+		_, err = realserver.SavedConfig(record)
+	}
+	return err == nil
+}
+
+// withoutHook returns a saved command without the flag --hook, as realserverWords writes it.
+func withoutHook(words []string) []string {
+	return slices.DeleteFunc(slices.Clone(words), func(word string) bool { return strings.HasPrefix(word, "--hook=") })
 }

@@ -131,6 +131,9 @@ func realserverWords(cfg realserver.Config) []string {
 	if cfg.Tunnel != "" && cfg.Tunnel != realserver.None {
 		words = append(words, "--tunnel", string(cfg.Tunnel))
 	}
+	if cfg.Hook != "" {
+		words = append(words, "--hook="+string(cfg.Hook))
+	}
 	for _, port := range cfg.Ports {
 		words = append(words, "--tunnel-port", fmt.Sprint(port))
 	}

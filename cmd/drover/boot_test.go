@@ -18,13 +18,14 @@ func TestRealserverWords(t *testing.T) {
 	want := realserver.Config{
 		VIPs: []netip.Addr{netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("2001:db8::100")}, Tunnel: realserver.XDP,
 		Ports: []uint16{6080}, Sources: []netip.Addr{netip.MustParseAddr("192.0.2.1")}, Interfaces: []string{"eth0"}, ClampMSS: true, MSS: 1400,
-		QuietPorts: []uint16{80, 443},
+		QuietPorts: []uint16{80, 443}, Hook: "tc",
 	}
 	up := newRealserverUp(&environment{})
 	var got realserver.Config
 	up.RunE = func(cmd *cobra.Command, _ []string) error {
 		flags := cmd.Flags()
 		options := realserverOptions{tunnel: flags.Lookup("tunnel").Value.String(), clamp: flags.Lookup("clamp-mss").Value.String()}
+		options.hook = flags.Lookup("hook").Value.String()
 		for name, to := range map[string]*[]string{
 			"vip": &options.vips, "source": &options.sources, "tunnel-port": &options.ports, "interface": &options.interfaces,
 			"quiet-port": &options.quiet,
@@ -39,6 +40,17 @@ func TestRealserverWords(t *testing.T) {
 	must.NoError(t, up.Execute())
 	if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {
 		t.Errorf("Config (-want +got):\n%s", diff)
+	}
+}
+
+// TestWithoutHook: a saved command that runs again on a running server asks for no hook.
+func TestWithoutHook(t *testing.T) {
+	cfg := realserver.Config{VIPs: []netip.Addr{netip.MustParseAddr("192.0.2.100")}, Tunnel: realserver.XDP}
+	want := realserverWords(cfg)
+
+	cfg.Hook = "xdp"
+	if diff := cmp.Diff(want, withoutHook(realserverWords(cfg))); diff != "" {
+		t.Errorf("words (-want +got):\n%s", diff)
 	}
 }
 

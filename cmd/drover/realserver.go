@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/realserver"
 	"github.com/drover-lvs/drover/internal/datapath/admin"
+	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
 // newRealserverCommand returns `drover realserver`, which sets up this network namespace as a real server for direct
@@ -29,12 +30,13 @@ func newRealserverCommand(env *environment) *cobra.Command {
 // realserverOptions holds the flags of `drover realserver up`, unparsed.
 type realserverOptions struct {
 	vips, sources, ports, quiet, interfaces []string
-	tunnel, clamp                           string
+	tunnel, clamp, hook                     string
 }
 
 // config parses the flags. Its errors exit with status 2.
 func (o realserverOptions) config() (realserver.Config, error) {
 	cfg := realserver.Config{Tunnel: realserver.Tunnel(o.tunnel), Interfaces: o.interfaces}
+	cfg.Hook = pins.Hook(strings.ToLower(o.hook))
 	var err error
 	if cfg.VIPs, err = addresses("--vip", o.vips); err != nil {
 		return cfg, err
@@ -106,6 +108,10 @@ Tunnels:
   kernel  the kernel's own devices, if it has them: ipip, sit, ip6tnl, gre,
           ip6gre, fou
 
+The tunnel xdp runs at XDP on a card that has it, and at TC elsewhere. To attach
+or detach XDP may reset the card's link. So only the first setup after a boot
+chooses, and later ones keep the hooks, unless you give --hook.
+
 --clamp-mss lowers the segment size (MSS) in this server's SYN-ACKs, so that the
 clients' packets fit into the tunnel. The size follows from the interface's MTU,
 or is the one given by --clamp-mss=BYTES.
@@ -150,6 +156,7 @@ quick_probe sends them to another server.`,
 	flags.StringSliceVar(&options.ports, "tunnel-port", nil, "UDP `PORT` of GUE tunnels; may be repeated")
 	flags.StringSliceVar(&options.sources, "source", nil, "accept tunnels only from the director at `ADDRESS` (default any; xdp only); may be repeated")
 	flags.StringSliceVarP(&options.interfaces, "interface", "i", nil, "`INTERFACE` for tunnels and clients (default as for datapath load); may be repeated")
+	flags.StringVar(&options.hook, "hook", "", "move the tunnel xdp to a hook, which may reset the link: xdp, tc or auto")
 	flags.StringVar(&options.clamp, "clamp-mss", "", "lower the MSS in SYN-ACKs to what fits, or to =`BYTES`")
 	flags.StringSliceVar(&options.quiet, "quiet-port", nil, "TCP `PORT` on which the VIPs refuse no client; may be repeated")
 	flags.BoolVar(&keep, "keep", false, "add to the present VIPs and settings, and remove none")
@@ -250,6 +257,11 @@ func printRealserver(p *printer, s *realserver.Status) error {
 	if len(s.Interfaces) > 0 {
 		rows = append(rows, []cell{{text: "attached to"}, {text: admin.InterfaceNames(s.Interfaces)}})
 	}
+	for _, i := range s.Interfaces {
+		if i.Why != "" {
+			rows = append(rows, []cell{{text: "hook"}, {text: hookText(i)}})
+		}
+	}
 	if s.LeftToTC > 0 {
 		text := countText(s.LeftToTC) + " packets, because the driver hid their headers from XDP"
 		rows = append(rows, []cell{{text: "unpacked at TC"}, {text: text}})
@@ -265,7 +277,7 @@ func printRealserver(p *printer, s *realserver.Status) error {
 	if err := p.printf("%s\n", p.in(bold, "Real server")); err != nil {
 		return err
 	}
-	if err := p.table(rows); err != nil || len(s.Counters) == 0 {
+	if err := errors.Join(p.table(rows), printRemedies(p, s.Interfaces)); err != nil || len(s.Counters) == 0 {
 		return err
 	}
 	if err := p.printf("\n%s\n", p.in(bold, "Packets")); err != nil {

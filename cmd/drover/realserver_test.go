@@ -34,6 +34,7 @@ func TestRealserverWrongInput(t *testing.T) {
 		{"realserver up --vip 192.0.2.100 --clamp-mss=big", `--clamp-mss big: expected a number of bytes`},
 		{"realserver up --vip 192.0.2.100 --clamp-mss=12", wrong + `segment size 12: expected 64 to 65495`},
 		{"realserver up --vip 192.0.2.100 --clamp-mss 1400", `--clamp-mss 1400: expected an equals sign: --clamp-mss=1400`},
+		{"realserver up --vip 192.0.2.100 --tunnel xdp --hook fast", wrong + `hook "fast": expected xdp, tc or auto`},
 		{"realserver down all", `drover realserver down takes no arguments, got "all"`},
 		{"realserver status all", `drover realserver status takes no arguments, got "all"`},
 	} {
@@ -51,7 +52,11 @@ func TestPrintRealserver(t *testing.T) {
 	var text bytes.Buffer
 	err := printRealserver(&printer{w: &text}, &realserver.Status{
 		VIPs: []netip.Addr{netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("2001:db8:2::100")}, Tunnel: realserver.XDP,
-		Ports: []uint16{6080, 6081}, Interfaces: []datapath.Interface{{Name: "eth0", Index: 2, Hook: "xdp"}},
+		Ports: []uint16{6080, 6081}, LeftToTC: 5,
+		Interfaces: []datapath.Interface{
+			{Name: "eth0", Index: 2, Hook: "xdp", Why: "its driver has XDP"},
+			{Name: "eth1", Index: 3, Hook: "tc", Why: "its driver refused XDP", Detail: "no memory", Remedy: []string{"try again"}},
+		},
 		MSS4: 1400, MSS6: 1380, Clamped: 1234,
 		Counters: []realserver.Counter{
 			{Name: "gue", Verdict: "decap", Help: "taken out of GUE", Value: 7},
@@ -62,11 +67,17 @@ func TestPrintRealserver(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := `Real server
-  VIPs on lo     192.0.2.100, 2001:db8:2::100
-  tunnel         xdp
-  ports of GUE   6080 6081
-  attached to    eth0 (XDP)
-  segment sizes  at most 1400 (IPv4), 1380 (IPv6); 1,234 lowered
+  VIPs on lo      192.0.2.100, 2001:db8:2::100
+  tunnel          xdp
+  ports of GUE    6080 6081
+  attached to     eth0 (XDP), eth1 (TC)
+  hook            eth0 uses XDP: its driver has XDP
+  hook            eth1 uses TC: its driver refused XDP (no memory)
+  unpacked at TC  5 packets, because the driver hid their headers from XDP
+  segment sizes   at most 1400 (IPv4), 1380 (IPv6); 1,234 lowered
+
+To give eth1 XDP, which may reset its link
+  try again
 
 Packets
   verdict  counter  packets  meaning

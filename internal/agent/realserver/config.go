@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
 // ErrConfig is wrapped by every error about an invalid Config.
@@ -30,6 +32,9 @@ type Config struct {
 	Ports      []uint16     // GUE's UDP ports; empty: no GUE
 	Sources    []netip.Addr // the directors that may send tunnelled packets; empty: any. XDP only
 	Interfaces []string     // empty: DROVER_INTERFACE, or else chosen automatically
+	// Hook moves the tunnel xdp to a hook, which may reset a card's link. If it is empty, a server that is set up keeps its
+	// hooks. The record keeps the choice by itself: see hookNotes.
+	Hook pins.Hook `json:"-"`
 	// ClampMSS lowers the TCP maximum segment size in SYN-ACKs from the VIPs, so that the client's packets fit into the
 	// tunnel. It never raises it.
 	ClampMSS bool
@@ -69,6 +74,8 @@ func (c Config) complete() (Config, error) {
 		}
 	}
 	switch {
+	case !slices.Contains([]pins.Hook{"", pins.XDP, pins.TC, pins.Auto}, c.Hook):
+		return c, fmt.Errorf("%w: hook %q: expected xdp, tc or auto", ErrConfig, c.Hook)
 	case c.Tunnel == None && len(c.Ports) > 0:
 		return c, fmt.Errorf("%w: a tunnel's port without a tunnel: expected xdp or kernel", ErrConfig)
 	case slices.Contains(c.Ports, 0):

@@ -24,8 +24,8 @@ func Specs() (map[string]*ebpf.CollectionSpec, error) {
 }
 
 // attachPrograms attaches the programs for decapsulation, MSS clamping and quiet ports as the Config says, and detaches
-// those that it no longer needs. The counters are kept.
-func attachPrograms(cfg Config) error {
+// those that it no longer needs. The counters are kept. It updates the notes on hooks in rec.
+func attachPrograms(cfg Config, rec *record) error {
 	interfaces, err := pins.DirectorInterfaces(cfg.Interfaces)
 	if err != nil {
 		return err
@@ -38,8 +38,18 @@ func attachPrograms(cfg Config) error {
 	if err != nil {
 		return err
 	}
+	devices, err := readDevices()
+	if err != nil {
+		return err
+	}
+
+	choice := &hookChoice{hookNotes: &rec.Hooks, devices: devices}
+	choice.request(cfg.Hook)
 	return pins.With(pins.RealServer, true, func(folder string) error {
-		err := attachIn(folder, cfg, interfaces, own, sizes)
+		choice.running = rec.Tunnel != "" || isReady(folder)
+		choice.hasDirector = pins.HasDirector()
+
+		err := attachIn(folder, cfg, interfaces, own, sizes, choice)
 		if err != nil && !isReady(folder) { // a failed first attempt leaves nothing behind
 			err = errors.Join(err, clearPins(folder))
 		}
@@ -47,7 +57,7 @@ func attachPrograms(cfg Config) error {
 	})
 }
 
-func attachIn(folder string, cfg Config, interfaces []pins.Interface, own []netip.Addr, sizes limits) error {
+func attachIn(folder string, cfg Config, interfaces []pins.Interface, own []netip.Addr, sizes limits, choice *hookChoice) error {
 	objects, err := loadOver(folder)
 	if err != nil {
 		return err
@@ -60,13 +70,18 @@ func attachIn(folder string, cfg Config, interfaces []pins.Interface, own []neti
 	if cfg.Tunnel == XDP {
 		decap = interfaces
 	}
+	if cfg.Tunnel == XDP && len(pins.NamesOrDefault(cfg.Interfaces)) == 0 && !choice.requested {
+		if decap, err = withCardsAtXDP(folder, decap, choice.devices); err != nil {
+			return err
+		}
+	}
 	if cfg.ClampMSS {
 		clamp = interfaces
 	}
 	if len(cfg.QuietPorts) > 0 {
 		quiet = interfaces
 	}
-	if err := attachDecap(folder, objects.serverPrograms, decap); err != nil {
+	if err := attachDecap(folder, objects.serverPrograms, decap, choice); err != nil {
 		return err
 	}
 	if err := clampAtTC.attach(folder, objects.DroverClamp, clamp); err != nil {
@@ -155,7 +170,7 @@ func Detach() error {
 }
 
 func clearPins(folder string) error {
-	if err := attachDecap(folder, serverPrograms{}, nil); err != nil {
+	if err := detachDecap(folder); err != nil {
 		return err
 	}
 	if err := errors.Join(clampAtTC.attach(folder, nil, nil), quietAtTC.attach(folder, nil, nil)); err != nil {

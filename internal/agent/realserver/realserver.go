@@ -142,7 +142,7 @@ func upTunnel(asked Config, rec *record) (warnings []string, err error) {
 			return warnings, err
 		}
 	}
-	if err := upPrograms(cfg.Config); err != nil {
+	if err := upPrograms(cfg.Config, rec); err != nil {
 		return warnings, err
 	}
 	if err := removeDevices(before.without(wanted)); err != nil {
@@ -154,7 +154,7 @@ func upTunnel(asked Config, rec *record) (warnings []string, err error) {
 		}
 	}
 	rec.Devices, rec.Tunnel, rec.Rules, rec.Quiet = wanted, cfg.Tunnel, cfg.rules, asked.QuietPorts
-	return append(cfg.warnings, warnings...), rec.write(cfg.Record)
+	return slices.Concat(cfg.warnings, warnings, hookWarnings(cfg.Config, rec.Hooks)), rec.write(cfg.Record)
 }
 
 // upWithoutQuietPorts calls upTunnel again after it has failed with the error cause, and leaves the quiet ports out.
@@ -169,9 +169,9 @@ func upWithoutQuietPorts(cfg Config, rec *record, cause error) (warnings []strin
 	return append(warnings, "the quiet ports have no effect, so a closed port refuses its clients: "+cause.Error()), nil
 }
 
-func upPrograms(cfg Config) error {
+func upPrograms(cfg Config, rec *record) error {
 	if cfg.needsPrograms() {
-		return attachPrograms(cfg)
+		return attachPrograms(cfg, rec)
 	}
 	return Detach()
 }

@@ -18,7 +18,8 @@ type record struct {
 	Devices devices           `json:"devices,omitzero"`
 	Rules   *rules            `json:"nftables,omitempty"`    // set if Up has installed our table
 	Quiet   []uint16          `json:"quiet_ports,omitempty"` // the quiet ports that are in effect
-	Config  *Config           `json:"asked,omitempty"`       // nil in the record of an older version
+	Hooks   hookNotes         `json:"hooks,omitzero"`
+	Config  *Config           `json:"asked,omitempty"` // nil in the record of an older version
 }
 
 // readRecord reads the record file. It returns an empty record if the file does not exist.

@@ -21,6 +21,9 @@ func SavedConfig(path string) (Config, error) {
 	}
 	cfg := *rec.Config
 	cfg.Record = path
+	if cfg.Tunnel == XDP {
+		cfg.Hook = rec.Hooks.Asked
+	}
 	return cfg, nil
 }
 

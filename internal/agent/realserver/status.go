@@ -89,20 +89,41 @@ func ReadStatus(recordPath string) (*Status, error) {
 		s.MSS4, s.MSS6, s.Clamped = rec.Rules.MSS4, rec.Rules.MSS6, ruleCounter("clamped")
 		s.QuietPorts, s.Quieted = rec.Rules.Quiet, ruleCounter("quieted")
 	}
-	err = pins.With(pins.RealServer, false, s.readPins)
+	err = pins.With(pins.RealServer, false, func(folder string) error { return s.readPins(folder, rec) })
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	return s, nil
 }
 
-func (s *Status) readPins(folder string) error {
-	attached, err := decapInterfaces(folder)
+// readHooks adds the interfaces that unpack tunnels, and why each has its hook.
+func (s *Status) readHooks(folder string, rec record) error {
+	devices, err := readDevices()
 	if err != nil {
 		return err
 	}
-	if len(attached) > 0 {
-		s.Interfaces, s.Tunnel = attached, XDP
+	attached, err := decapInterfaces(folder, devices)
+	if err != nil || len(attached) == 0 {
+		return err
+	}
+
+	vip := "VIP"
+	if len(rec.VIPs) > 0 {
+		vip = rec.VIPs[0].String()
+	}
+
+	choice := hookChoice{hookNotes: &rec.Hooks, devices: devices, hasDirector: pins.HasDirector()}
+	for i := range attached {
+		choice.explain(&attached[i], vip)
+	}
+	s.Interfaces, s.Tunnel = attached, XDP
+	return nil
+}
+
+func (s *Status) readPins(folder string, rec record) error {
+	err := s.readHooks(folder, rec)
+	if err != nil {
+		return err
 	}
 	var maps serverMaps
 	defer maps.Close() //nolint:errcheck // only read
