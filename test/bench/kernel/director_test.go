@@ -54,6 +54,9 @@ type director struct {
 	t       *testing.T
 	name    string
 	ipvsadm []string // the command
+	drover  []string // the command; nil for ip_vs
+
+	lastDrops map[string]uint64 // see locateLosses
 }
 
 // newDirector makes one between the clients' and the servers' namespaces:
@@ -101,6 +104,7 @@ func server(i int) netip.Addr { return netip.AddrFrom4([4]byte{198, 51, 100, byt
 func newDrover(t *testing.T, name, program string, flags ...string) *director {
 	drover := []string{"env", "DROVER_RUN=/run/drover-" + name, program}
 	d := newDirector(t, name, drover[0], drover[1], filepath.Join(filepath.Dir(program), "ipvsadm"))
+	d.drover = drover
 	inside(t, d.namespace(), func() {
 		pinToCPU(t, 1) // its timer stays there, and takes no time from another director's frames
 		d.run(nil, slices.Concat(drover, []string{"datapath", "load", "-i", "front", "-i", "back"}, flags)...)
@@ -153,6 +157,10 @@ func addNamespace(t *testing.T, name string) {
 			t.Error(err)
 		}
 	})
+
+	// A router solicitation that the second CPU sends makes that CPU poll the veth. The generator does not wait for
+	// it, and overflows the ring.
+	ip(t, "netns exec %s sysctl -qw net.ipv6.conf.default.disable_ipv6=1", name)
 }
 
 // ip runs ip(8).

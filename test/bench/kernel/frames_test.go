@@ -65,6 +65,9 @@ type volley struct {
 	made    int
 	arrived int // in the form that was wanted
 	took    time.Duration
+
+	losses string // where the others ended
+	offCPU int    // of those that arrived, how many did so on another CPU than the generator's
 }
 
 // each is the time of one frame, in microseconds.
@@ -82,7 +85,7 @@ func (w *wire) send(device string, f framesFlows, frames int, wanted framesArriv
 		yieldingOnOneCPU(w.t)
 		f.Ifindex = uint32(index(w.t, device))
 		must.NoError(w.t, w.objects.Flows.Put(uint32(0), f))
-		before := w.arrivals(wanted)
+		before, offCPUBefore := w.arrivals(wanted)
 		_, err := w.objects.MakeFrame.Run(&ebpf.RunOptions{
 			Data: make([]byte, 60), Repeat: uint32(frames), Flags: liveFrames, BatchSize: batch,
 		})
@@ -91,23 +94,27 @@ func (w *wire) send(device string, f framesFlows, frames int, wanted framesArriv
 		v.made = int(f.Made)
 		timed := max(1, (v.made-1)/batch*batch) // all before the last batch
 		v.took = time.Duration(int(f.Latest-f.Began) * v.made / timed)
-		if w.arrivals(wanted)-before < v.made {
+
+		after, offCPU := w.arrivals(wanted)
+		if after-before < v.made {
 			time.Sleep(settled)
+			after, offCPU = w.arrivals(wanted)
 		}
-		v.arrived = w.arrivals(wanted) - before
+		v.arrived = after - before
+		v.offCPU = offCPU - offCPUBefore
 	})
 	return v
 }
 
-// arrivals is the number of frames of one form, so far.
-func (w *wire) arrivals(form framesArrival) (n int) {
+// arrivals returns the number of frames of one form so far, and how many of them the first CPU did not count.
+func (w *wire) arrivals(form framesArrival) (n, offCPU int) {
 	w.t.Helper()
 	var perCPU []uint64
 	must.NoError(w.t, w.objects.Arrivals.Lookup(form, &perCPU))
 	for _, count := range perCPU {
 		n += int(count)
 	}
-	return n
+	return n, n - int(perCPU[0])
 }
 
 // inside runs fn on a thread in a network namespace. The thread ends with it.

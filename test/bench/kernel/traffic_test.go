@@ -35,7 +35,7 @@ func (b *bench) measure(c trafficCase, note func(string, ...any)) (generator rou
 			for _, i := range []int{byXDP, byTC, ipvs} { // the quickest right after the generator
 				v := b.volley(c, b.directors[i], flows, frames)
 				if v.lost() > tolerable {
-					note("%s, %s, round %d: %d of %d frames were lost", c.name, b.directors[i].name, round+1, v.made-v.arrived, v.made)
+					note("%s, %s, round %d: %s", c.name, b.directors[i].name, round+1, v.losses)
 				}
 				through[i] = append(through[i], v.each())
 			}
@@ -54,8 +54,12 @@ func (b *bench) measure(c trafficCase, note func(string, ...any)) (generator rou
 func (b *bench) volley(c trafficCase, d *director, flows framesFlows, frames int) volley {
 	b.t.Helper()
 	v := b.send(d.name, flows, frames, c.mode.arrives)
+	if v.arrived < v.made {
+		v.losses = fmt.Sprintf("%d of %d frames were lost: %s; %d arrived on another CPU",
+			v.made-v.arrived, v.made, d.locateLosses(), v.offCPU)
+	}
 	if v.arrived == 0 {
-		b.t.Fatalf("%s, %s: of %d frames none arrived", c.name, d.name, v.made)
+		b.t.Fatalf("%s, %s: %s", c.name, d.name, v.losses)
 	}
 	return v
 }
