@@ -29,7 +29,7 @@ var counters = []struct {
 	Counter
 }{
 	{directorOutcomeOUTCOME_PASS_OTHER, Counter{Name: "other", Verdict: verdictPass, Help: "not IPv4 or IPv6: ARP, VLAN-tagged, ..."}},
-	{directorOutcomeOUTCOME_PASS_PROTOCOL, Counter{Name: "protocol", Verdict: verdictPass, Help: "echo and other protocols; IP options and extension headers"}},
+	{directorOutcomeOUTCOME_PASS_PROTOCOL, Counter{Name: "protocol", Verdict: verdictPass, Help: "echo and other protocols"}},
 	{directorOutcomeOUTCOME_PASS_MALFORMED, Counter{Name: "malformed", Verdict: verdictPass, Help: "wrong lengths: the host refuses them"}},
 	{directorOutcomeOUTCOME_PASS_NOT_OURS, Counter{Name: "not_ours", Verdict: verdictPass, Help: "for no service and no connection"}},
 	{directorOutcomeOUTCOME_PASS_NO_CONN, Counter{Name: "no_connection", Verdict: verdictPass, Help: "TCP or SCTP to a service, of no known connection and without SYN or INIT: the host refuses it"}},
@@ -65,6 +65,7 @@ var counters = []struct {
 	{directorOutcomeOUTCOME_DROP_CONTENDED, Counter{Name: "contended", Verdict: verdictDrop, Help: "two CPUs or FTP servers opened the same connection, or its service was changing"}},
 	{directorOutcomeOUTCOME_DROP_RATE_LIMIT, Counter{Name: "rate_limit", Verdict: verdictDrop, Help: "too many ICMP errors: over the limit"}},
 	{directorOutcomeOUTCOME_DROP_FRAGMENT, Counter{Name: "fragment", Verdict: verdictDrop, Help: "a later fragment whose first one was not seen in time, or one that exceeds the MTU and can't be cut"}},
+	{directorOutcomeOUTCOME_DROP_OPTIONS, Counter{Name: "options", Verdict: verdictDrop, Help: "for a VIP, with a source route, or with IP options or extension headers that are malformed or too long"}},
 	{directorOutcomeOUTCOME_DROP_NO_SOURCE, Counter{Name: "no_source", Verdict: verdictDrop, Help: "for a tunnel or FULLNAT, but the director has no address towards the server"}},
 	{directorOutcomeOUTCOME_DROP_NO_PORT, Counter{Name: "no_port", Verdict: verdictDrop, Help: "FULLNAT has no free port towards the server: add local addresses"}},
 	{directorOutcomeOUTCOME_DROP_NAT64, Counter{Name: "nat64", Verdict: verdictDrop, Help: "an ICMP error or a UDP fragment that has no translation into the other family"}},

@@ -225,6 +225,12 @@ type directorChunk struct {
 	Word [8]uint64
 }
 
+type directorClientPath struct {
+	_     structs.HostLayout
+	Mtu   uint32
+	Noted uint32
+}
+
 type directorConn struct {
 	_        structs.HostLayout
 	Client   directorAddr
@@ -384,6 +390,7 @@ type directorFragment struct {
 	_          structs.HostLayout
 	SlotWord   uint32
 	Generation uint32
+	At         uint32
 }
 
 type directorFragmentKey struct {
@@ -727,7 +734,8 @@ const (
 	directorOutcomeOUTCOME_HOLD_CUT             directorOutcome = 53
 	directorOutcomeOUTCOME_ANSWER_SYN_ACK_AGAIN directorOutcome = 54
 	directorOutcomeOUTCOME_ANSWER_COOKIE_ALONE  directorOutcome = 55
-	directorOutcomeOUTCOMES                     directorOutcome = 56
+	directorOutcomeOUTCOME_DROP_OPTIONS         directorOutcome = 56
+	directorOutcomeOUTCOMES                     directorOutcome = 57
 )
 
 type directorOverdue struct {
@@ -905,11 +913,22 @@ type directorScratch struct {
 		Hash        uint64
 		Mac         uint64
 	}
-	Service    directorService
-	Key        directorServiceKey
-	Vip        directorAddr
-	State      uint64
-	Lookup     [13]uint64
+	Service directorService
+	Key     directorServiceKey
+	Vip     directorAddr
+	State   uint64
+	Lookup  [13]uint64
+	Quote   struct {
+		_              structs.HostLayout
+		Transport      uint32
+		Id             uint32
+		At             uint16
+		FragmentHeader uint16
+		Protocol       uint8
+		IsFragment     bool
+		IsLater        bool
+		IsSourceRouted bool
+	}
 	Slot       uint32
 	Controller directorController
 	Answer     uint32
@@ -1196,6 +1215,7 @@ const (
 	directorMapBlocks            = "blocks"
 	directorMapBuckets           = "buckets"
 	directorMapCards             = "cards"
+	directorMapClientPaths       = "client_paths"
 	directorMapConns             = "conns"
 	directorMapControllers       = "controllers"
 	directorMapControls          = "controls"
@@ -1225,6 +1245,7 @@ const (
 	directorMapLocalities        = "localities"
 	directorMapMarkRules         = "mark_rules"
 	directorMapMoreStats         = "more_stats"
+	directorMapNatServers        = "nat_servers"
 	directorMapNoteRates         = "note_rates"
 	directorMapNotes             = "notes"
 	directorMapOrigins           = "origins"
@@ -1285,6 +1306,7 @@ const (
 	directorProgNat64Error       = "nat64_error"
 	directorProgNewConn          = "new_conn"
 	directorProgOpenConn         = "open_conn"
+	directorProgParseRest        = "parse_rest"
 	directorProgPersistClient    = "persist_client"
 	directorProgPersistTemplate  = "persist_template"
 	directorProgRecordEnd        = "record_end"
@@ -1380,6 +1402,7 @@ type directorProgramSpecs struct {
 	Nat64Error       *ebpf.ProgramSpec `ebpf:"nat64_error"`
 	NewConn          *ebpf.ProgramSpec `ebpf:"new_conn"`
 	OpenConn         *ebpf.ProgramSpec `ebpf:"open_conn"`
+	ParseRest        *ebpf.ProgramSpec `ebpf:"parse_rest"`
 	PersistClient    *ebpf.ProgramSpec `ebpf:"persist_client"`
 	PersistTemplate  *ebpf.ProgramSpec `ebpf:"persist_template"`
 	RecordEnd        *ebpf.ProgramSpec `ebpf:"record_end"`
@@ -1410,6 +1433,7 @@ type directorMapSpecs struct {
 	Blocks         *ebpf.MapSpec `ebpf:"blocks"`
 	Buckets        *ebpf.MapSpec `ebpf:"buckets"`
 	Cards          *ebpf.MapSpec `ebpf:"cards"`
+	ClientPaths    *ebpf.MapSpec `ebpf:"client_paths"`
 	Conns          *ebpf.MapSpec `ebpf:"conns"`
 	Controllers    *ebpf.MapSpec `ebpf:"controllers"`
 	Controls       *ebpf.MapSpec `ebpf:"controls"`
@@ -1439,6 +1463,7 @@ type directorMapSpecs struct {
 	Localities     *ebpf.MapSpec `ebpf:"localities"`
 	MarkRules      *ebpf.MapSpec `ebpf:"mark_rules"`
 	MoreStats      *ebpf.MapSpec `ebpf:"more_stats"`
+	NatServers     *ebpf.MapSpec `ebpf:"nat_servers"`
 	NoteRates      *ebpf.MapSpec `ebpf:"note_rates"`
 	Notes          *ebpf.MapSpec `ebpf:"notes"`
 	Origins        *ebpf.MapSpec `ebpf:"origins"`
@@ -1536,6 +1561,7 @@ type directorMaps struct {
 	Blocks         *ebpf.Map `ebpf:"blocks"`
 	Buckets        *ebpf.Map `ebpf:"buckets"`
 	Cards          *ebpf.Map `ebpf:"cards"`
+	ClientPaths    *ebpf.Map `ebpf:"client_paths"`
 	Conns          *ebpf.Map `ebpf:"conns"`
 	Controllers    *ebpf.Map `ebpf:"controllers"`
 	Controls       *ebpf.Map `ebpf:"controls"`
@@ -1565,6 +1591,7 @@ type directorMaps struct {
 	Localities     *ebpf.Map `ebpf:"localities"`
 	MarkRules      *ebpf.Map `ebpf:"mark_rules"`
 	MoreStats      *ebpf.Map `ebpf:"more_stats"`
+	NatServers     *ebpf.Map `ebpf:"nat_servers"`
 	NoteRates      *ebpf.Map `ebpf:"note_rates"`
 	Notes          *ebpf.Map `ebpf:"notes"`
 	Origins        *ebpf.Map `ebpf:"origins"`
@@ -1620,6 +1647,7 @@ func (m *directorMaps) Close() error {
 		m.Blocks,
 		m.Buckets,
 		m.Cards,
+		m.ClientPaths,
 		m.Conns,
 		m.Controllers,
 		m.Controls,
@@ -1649,6 +1677,7 @@ func (m *directorMaps) Close() error {
 		m.Localities,
 		m.MarkRules,
 		m.MoreStats,
+		m.NatServers,
 		m.NoteRates,
 		m.Notes,
 		m.Origins,
@@ -1740,6 +1769,7 @@ type directorPrograms struct {
 	Nat64Error       *ebpf.Program `ebpf:"nat64_error"`
 	NewConn          *ebpf.Program `ebpf:"new_conn"`
 	OpenConn         *ebpf.Program `ebpf:"open_conn"`
+	ParseRest        *ebpf.Program `ebpf:"parse_rest"`
 	PersistClient    *ebpf.Program `ebpf:"persist_client"`
 	PersistTemplate  *ebpf.Program `ebpf:"persist_template"`
 	RecordEnd        *ebpf.Program `ebpf:"record_end"`
@@ -1777,6 +1807,7 @@ func (p *directorPrograms) Close() error {
 		p.Nat64Error,
 		p.NewConn,
 		p.OpenConn,
+		p.ParseRest,
 		p.PersistClient,
 		p.PersistTemplate,
 		p.RecordEnd,

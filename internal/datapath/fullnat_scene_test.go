@@ -102,12 +102,18 @@ func (r *rig) eachFullNAT(t *testing.T, test func(t *testing.T, f fullNATFlow)) 
 // toServer returns a client's packet as the server must get it.
 func (f fullNATFlow) toServer(s ipPacket) ipPacket {
 	s.mayFragment = s.mayFragment || f.is64() && s.headerBytes()+len(s.payload) <= 1280
+	if f.is64() {
+		s.options = ipOptions{}
+	}
 	return s.sent(backMAC, serverMAC(2)).snat(f.reply.to).dnat(f.reply.from)
 }
 
 // toClient returns a server's packet as it must go out.
 func (f fullNATFlow) toClient(s ipPacket) ipPacket {
 	s.fromIPv4 = f.is64()
+	if f.is64() {
+		s.options = ipOptions{}
+	}
 	return s.sent(frontMAC, routerMAC).snat(f.request.to).dnat(f.request.from)
 }
 

@@ -124,7 +124,7 @@ func (n narrowing) reassembles(t *testing.T, want ipPacket) (lengths []int) {
 func fragmentIn(frame []byte) (offset int, data []byte) {
 	switch ip := frame[ethernetHeader:]; {
 	case ip[0]>>4 == 4:
-		return int(binary.BigEndian.Uint16(ip[6:]) << 3), ip[20:]
+		return int(binary.BigEndian.Uint16(ip[6:]) << 3), ip[4*(ip[0]&0xf):]
 	case ip[6] == 44:
 		return int(binary.BigEndian.Uint16(ip[42:]) &^ 7), ip[48:]
 	default:

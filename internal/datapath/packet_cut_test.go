@@ -8,9 +8,11 @@ import (
 
 	"github.com/cilium/ebpf"
 	"github.com/google/go-cmp/cmp"
+	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -124,6 +126,55 @@ func TestCutForNAT64(t *testing.T) {
 		n.anyID = true
 		n.carries(t, f.toServer(in), in.frame(t))
 	})
+}
+
+// TestCutForNarrowPath: after a router's "packet too big", NAT64 cuts for that client, as an IPv6 sender would. The
+// server need not heed the error, because its packets have no DF.
+func TestCutForNarrowPath(t *testing.T) {
+	const pathMTU = 1400
+	s := newCutScene(t, byTC)
+	onOneCPU(t)
+	n := s.narrow(t, frontName, 1500)
+	leavesAs := func(when string, f fullNATFlow, length int, want ...int) {
+		t.Helper()
+		in := f.reply.sized(length)
+		if diff := cmp.Diff(want, n.carries(t, f.toClient(in), in.frame(t))); diff != "" {
+			t.Errorf("%d bytes %s (-want +got):\n%s", length, when, diff)
+		}
+	}
+
+	first := s.openFullNAT(nat64Pool, lvs.UDP, clientPort)
+	tooBig := first.front.tooBig
+	tooBig.mtu = pathMTU
+	report, _ := first.fromOutside(t, tooBig, icmpError{}, 8)
+	s.receive(s.front, report.frame(t))
+
+	next := s.openFullNAT(nat64Pool, lvs.UDP, clientPort+1)
+	leavesAs("that fit the path", next, pathMTU-20, pathMTU)
+	leavesAs("that don't fit", next, pathMTU-19, 1280, 177)
+
+	request := first.front.otherClient(lvs.UDP, nat64Pool.port)
+	s.receive(s.front, request.frame(t))
+	leavesAs("to another client", s.flowOf(nat64Pool, request), 1480, 1500)
+
+	s.turn(600_000)
+	leavesAs("after ten minutes", s.openFullNAT(nat64Pool, lvs.UDP, clientPort+2), 1480, 1500)
+}
+
+// TestCutLongest: the kernel adds headers only to packets of under 16 KiB. docs/known-problems.md promises 15,000 bytes.
+func TestCutLongest(t *testing.T) {
+	s, f := newCutScene(t, byTC), families[0]
+	onOneCPU(t)
+	n := s.narrow(t, backName, 1500)
+	for _, name := range []string{frontName, frontName + "_peer"} {
+		must.NoError(t, netlink.LinkSetMTU(links.Device(t, name), 20_000))
+	}
+
+	in := f.request(lvs.UDP, routePort).sized(15_000)
+	n.carries(t, f.toServer(in, lvs.DirectRoute), in.frame(t))
+
+	n.from.send(t, offloads{}, in.sized(17_000).frame(t))
+	must.Eventually(t, "the longer one is counted", func() bool { return s.outcomes()["drop resize"] == 1 })
 }
 
 // TestCutOffloads: the kernel finishes checksums and splits GSO packets before they are cut.

@@ -84,6 +84,20 @@ func TestFragmentOfAnother(t *testing.T) {
 	})
 }
 
+// TestIdentificationReused: two seconds after a first fragment, its identification belongs to another datagram.
+func TestIdentificationReused(t *testing.T) {
+	r := newScene(t)
+	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
+		frames := f.datagram(p, routePort).fragments(t, cuts...)
+		r.receive(r.front, frames[0])
+
+		r.turn(1999)
+		r.counted(map[string]uint64{"forward fragment": 1}, func() { r.receive(r.front, frames[1]) })
+		r.turn(1)
+		r.counted(map[string]uint64{"hold fragment": 1}, func() { r.receive(r.front, frames[1]) })
+	})
+}
+
 // TestFragmentOfExpired: the connection is gone, and the entry is perhaps another's.
 func TestFragmentOfExpired(t *testing.T) {
 	r := newScene(t)

@@ -26,6 +26,7 @@ type ipPacket struct {
 	protocol            lvs.Protocol
 	hops                uint8
 	flags               string // of TCP, a letter each: S F R A; of SCTP, see sctp
+	options             ipOptions
 	payload             []byte
 	noChecksum          bool   // of UDP and SCTP
 	mayFragment         bool   // IPv4 without DF
@@ -48,7 +49,7 @@ func (s ipPacket) snat(from netip.AddrPort) ipPacket { s.from = from; return s }
 // packet returns the IP packet without the Ethernet header.
 func (s ipPacket) packet(t testing.TB) []byte {
 	t.Helper()
-	return serialized(t, s.ip(layers.IPProtocol(s.protocol)), gopacket.Payload(s.transport(t)))
+	return s.options.into(serialized(t, s.ip(layers.IPProtocol(s.protocol)), gopacket.Payload(s.transport(t))))
 }
 
 func (s ipPacket) frame(t testing.TB) []byte {
@@ -80,17 +81,18 @@ func (s ipPacket) fragment(t testing.TB, data []byte, offset int, more bool) []b
 		if more {
 			ip.Flags = layers.IPv4MoreFragments
 		}
-		return append(ethernet(s.source, s.destination, s.from.Addr()), serialized(t, ip, gopacket.Payload(data))...)
+		packet := serialized(t, ip, gopacket.Payload(data))
+		return append(ethernet(s.source, s.destination, s.from.Addr()), s.options.into(packet)...)
 	}
 	header := &layers.IPv6Fragment{
 		NextHeader: layers.IPProtocol(s.protocol), FragmentOffset: uint16(offset / 8), MoreFragments: more,
-		Identification: 0xdeadbeef,
+		Identification: 0xde00beef | uint32(s.protocol)<<16, // IPv6 tells datagrams apart by this alone
 	}
 	if s.fromIPv4 {
 		header.Identification = uint32(0xbeef + s.number)
 	}
 	packet := serialized(t, s.ip(layers.IPProtocolIPv6Fragment), header, gopacket.Payload(data))
-	return append(ethernet(s.source, s.destination, s.from.Addr()), packet...)
+	return append(ethernet(s.source, s.destination, s.from.Addr()), s.options.into(packet)...)
 }
 
 // ethernet builds an Ethernet header with the EtherType for a's family. It does not use gopacket, which pads short

@@ -39,6 +39,9 @@ func corpus(t *testing.T) [][]byte {
 			in, reply := f.datagram(p, masqPort), f.reply(p)
 			all = append(all, reply.frame(t))
 			all = append(all, in.fragments(t, cuts...)...)
+			all = append(all, f.request(p, masqPort).with(longOptions).frame(t))
+			all = append(all, reply.with(shortOptions).frame(t))
+			all = append(all, in.with(shortOptions).fragments(t, cuts...)...)
 			reply.payload = in.payload
 			all = append(all, reply.fragments(t, cuts...)...)
 			for _, e := range f.errors() {
@@ -48,6 +51,8 @@ func corpus(t *testing.T) [][]byte {
 				e.source, e.destination, e.from, e.to = serverMAC(2), backMAC, f.server, f.client
 				e.quote = f.quoteOf(t, f.toServer(f.request(p, masqPort), lvs.Masquerade), 40)
 				all = append(all, e.frame(t))
+				e.quote = f.toServer(f.request(p, masqPort), lvs.Masquerade).with(shortOptions).quote(t)
+				all = append(all, shortOptions.intoFrame(e.frame(t)))
 			}
 		}
 	}

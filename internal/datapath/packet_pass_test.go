@@ -77,29 +77,22 @@ func arpFrame(t testing.TB) []byte {
 // familyFrames are those that only one family has.
 func (f family) familyFrames(t testing.TB) []passing {
 	syn := f.request(lvs.TCP, routePort)
-	tcp := gopacket.Payload(syn.transport(t))
+	echo := f.rest(t, layers.IPProtocolICMPv4, gopacket.Payload([]byte{8, 0, 0, 0, 1, 2, 3, 4}))
 	if f.name == "IPv6" {
-		options := []*layers.IPv6HopByHopOption{{OptionType: 1, OptionData: make([]byte, 4)}}
-		hop := &layers.IPv6HopByHop{Options: options}
-		hop.NextHeader = layers.IPProtocolTCP
-		to := &layers.IPv6Destination{Options: []*layers.IPv6DestinationOption{{OptionType: 1, OptionData: make([]byte, 4)}}}
-		to.NextHeader = layers.IPProtocolTCP
+		echo = f.rest(t, layers.IPProtocolICMPv6, gopacket.Payload([]byte{128, 0, 0, 0, 1, 2, 3, 4}))
+		inner := f.rest(t, layers.IPProtocolIPv6, gopacket.Payload(syn.packet(t)))
 		return []passing{
-			{"hop-by-hop options", "protocol", f.rest(t, layers.IPProtocolIPv6HopByHop, hop, tcp)},
-			{"destination options", "protocol", f.rest(t, layers.IPProtocolIPv6Destination, to, tcp)},
-			{"routing header", "protocol", f.rest(t, layers.IPProtocolIPv6Routing, gopacket.Payload(make([]byte, 8)), tcp)},
-			{"echo to the VIP", "protocol", f.rest(t, layers.IPProtocolICMPv6, gopacket.Payload([]byte{128, 0, 0, 0, 1, 2, 3, 4}))},
+			{"segment routing", "protocol", ipOptions{v6: []extensionHeader{routingHeader(1)}}.intoFrame(inner)},
+			{"echo with extension headers", "protocol", longOptions.intoFrame(echo)},
+			{"echo to the VIP", "protocol", echo},
 			{"neighbour solicitation", "protocol", f.rest(t, layers.IPProtocolICMPv6, gopacket.Payload(append([]byte{135}, make([]byte, 31)...)))},
 		}
 	}
-	ip := syn.ip(layers.IPProtocolTCP).(*layers.IPv4)
-	ip.Options = []layers.IPv4Option{{OptionType: 1}, {OptionType: 1}, {OptionType: 1}, {OptionType: 0}}
-	withOptions := append(ethernet(syn.source, syn.destination, f.vip), serialized(t, ip, tcp)...)
 	return []passing{
 		{"ARP for the VIP", "other", arpFrame(t)},
 		{"ARP cut off", "other", arpFrame(t)[:30]},
-		{"IP options", "protocol", withOptions},
-		{"echo to the VIP", "protocol", f.rest(t, layers.IPProtocolICMPv4, gopacket.Payload([]byte{8, 0, 0, 0, 1, 2, 3, 4}))},
+		{"echo with IP options", "protocol", longOptions.intoFrame(echo)},
+		{"echo to the VIP", "protocol", echo},
 		{"header of 16 bytes", "malformed", changed(syn.frame(t), 14, 0x44)},
 		{"total length of 19", "malformed", changed(syn.frame(t), 16, 0, 19)},
 	}

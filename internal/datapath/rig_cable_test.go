@@ -108,16 +108,17 @@ func (s ipPacket) offloaded(t *testing.T, size int) (offloads, []byte) {
 	s.payload = nil
 	frame := append(s.frame(t), payload...)
 	ip := frame[ethernetHeader:]
+	headers := len(s.packet(t)) - len(s.transport(t))
 	o := offloads{Flags: unix.VIRTIO_NET_HDR_F_NEEDS_CSUM, ChecksumOffset: 16, GSOSize: uint16(size)}
 	var addresses, transport []byte
 	if s.from.Addr().Is4() {
-		o.GSOType, addresses, transport = unix.VIRTIO_NET_HDR_GSO_TCPV4, ip[12:20], ip[20:]
+		o.GSOType, addresses, transport = unix.VIRTIO_NET_HDR_GSO_TCPV4, ip[12:20], ip[headers:]
 		putLength(ip[2:], len(ip))
 		clear(ip[10:12])
-		binary.BigEndian.PutUint16(ip[10:], ^onesSum(ip[:20]))
+		binary.BigEndian.PutUint16(ip[10:], ^onesSum(ip[:headers]))
 	} else {
-		o.GSOType, addresses, transport = unix.VIRTIO_NET_HDR_GSO_TCPV6, ip[8:40], ip[40:]
-		putLength(ip[4:], len(transport))
+		o.GSOType, addresses, transport = unix.VIRTIO_NET_HDR_GSO_TCPV6, ip[8:40], ip[headers:]
+		putLength(ip[4:], len(ip)-40)
 	}
 	if s.protocol == lvs.UDP {
 		o.GSOType, o.ChecksumOffset = unix.VIRTIO_NET_HDR_GSO_UDP_L4, 6

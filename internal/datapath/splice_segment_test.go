@@ -85,7 +85,8 @@ func (s tcpSegment) in(t testing.TB, p ipPacket) []byte {
 		Window: s.window, Options: s.options, SYN: has("S"), FIN: has("F"), RST: has("R"), ACK: has("A"),
 	}
 	must.NoError(t, tcp.SetNetworkLayerForChecksum(ip.(gopacket.NetworkLayer)))
-	return append(ethernet(p.source, p.destination, p.from.Addr()), serialized(t, ip, tcp, gopacket.Payload(s.data))...)
+	packet := p.options.into(serialized(t, ip, tcp, gopacket.Payload(s.data)))
+	return append(ethernet(p.source, p.destination, p.from.Addr()), packet...)
 }
 
 // readSegment parses a frame and verifies its checksums. It returns its segment, and a packet with its addresses.
@@ -98,8 +99,9 @@ func readSegment(t testing.TB, frame []byte) (tcpSegment, ipPacket) {
 	}
 	ip := parsed.NetworkLayer()
 	from, to := ip.NetworkFlow().Src().Raw(), ip.NetworkFlow().Dst().Raw()
-	pseudo := slices.Concat(from, to, numbers(uint32(lvs.TCP), uint32(len(ip.LayerPayload()))))
-	summed := slices.Concat(pseudo, ip.LayerPayload(), make([]byte, len(ip.LayerPayload())%2))
+	segment := slices.Concat(tcp.Contents, tcp.Payload)
+	pseudo := slices.Concat(from, to, numbers(uint32(lvs.TCP), uint32(len(segment))))
+	summed := slices.Concat(pseudo, segment, make([]byte, len(segment)%2))
 	if onesSum(summed) != 0xffff || len(from) == net.IPv4len && onesSum(ip.LayerContents()) != 0xffff {
 		t.Errorf("wrong checksum: %v", parsed)
 	}

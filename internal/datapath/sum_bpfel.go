@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xa7d07c18
+	directorCRC = 0x5ea7529f
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x1b7f06088836cea
+	directorSum = 0xb99dc38bac2b98c2
 )

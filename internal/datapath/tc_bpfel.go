@@ -29,6 +29,7 @@ const (
 	tcMapBlocks            = "blocks"
 	tcMapBuckets           = "buckets"
 	tcMapCards             = "cards"
+	tcMapClientPaths       = "client_paths"
 	tcMapConns             = "conns"
 	tcMapControllers       = "controllers"
 	tcMapControls          = "controls"
@@ -56,6 +57,7 @@ const (
 	tcMapLocalities        = "localities"
 	tcMapMarkRules         = "mark_rules"
 	tcMapMoreStats         = "more_stats"
+	tcMapNatServers        = "nat_servers"
 	tcMapNoteRates         = "note_rates"
 	tcMapNotes             = "notes"
 	tcMapOrigins           = "origins"
@@ -112,6 +114,7 @@ const (
 	tcProgNat64Error       = "nat64_error"
 	tcProgNewConn          = "new_conn"
 	tcProgOpenConn         = "open_conn"
+	tcProgParseRest        = "parse_rest"
 	tcProgPersistClient    = "persist_client"
 	tcProgPersistTemplate  = "persist_template"
 	tcProgRecordEnd        = "record_end"
@@ -194,6 +197,7 @@ type tcProgramSpecs struct {
 	Nat64Error       *ebpf.ProgramSpec `ebpf:"nat64_error"`
 	NewConn          *ebpf.ProgramSpec `ebpf:"new_conn"`
 	OpenConn         *ebpf.ProgramSpec `ebpf:"open_conn"`
+	ParseRest        *ebpf.ProgramSpec `ebpf:"parse_rest"`
 	PersistClient    *ebpf.ProgramSpec `ebpf:"persist_client"`
 	PersistTemplate  *ebpf.ProgramSpec `ebpf:"persist_template"`
 	RecordEnd        *ebpf.ProgramSpec `ebpf:"record_end"`
@@ -224,6 +228,7 @@ type tcMapSpecs struct {
 	Blocks         *ebpf.MapSpec `ebpf:"blocks"`
 	Buckets        *ebpf.MapSpec `ebpf:"buckets"`
 	Cards          *ebpf.MapSpec `ebpf:"cards"`
+	ClientPaths    *ebpf.MapSpec `ebpf:"client_paths"`
 	Conns          *ebpf.MapSpec `ebpf:"conns"`
 	Controllers    *ebpf.MapSpec `ebpf:"controllers"`
 	Controls       *ebpf.MapSpec `ebpf:"controls"`
@@ -251,6 +256,7 @@ type tcMapSpecs struct {
 	Localities     *ebpf.MapSpec `ebpf:"localities"`
 	MarkRules      *ebpf.MapSpec `ebpf:"mark_rules"`
 	MoreStats      *ebpf.MapSpec `ebpf:"more_stats"`
+	NatServers     *ebpf.MapSpec `ebpf:"nat_servers"`
 	NoteRates      *ebpf.MapSpec `ebpf:"note_rates"`
 	Notes          *ebpf.MapSpec `ebpf:"notes"`
 	Origins        *ebpf.MapSpec `ebpf:"origins"`
@@ -337,6 +343,7 @@ type tcMaps struct {
 	Blocks         *ebpf.Map `ebpf:"blocks"`
 	Buckets        *ebpf.Map `ebpf:"buckets"`
 	Cards          *ebpf.Map `ebpf:"cards"`
+	ClientPaths    *ebpf.Map `ebpf:"client_paths"`
 	Conns          *ebpf.Map `ebpf:"conns"`
 	Controllers    *ebpf.Map `ebpf:"controllers"`
 	Controls       *ebpf.Map `ebpf:"controls"`
@@ -364,6 +371,7 @@ type tcMaps struct {
 	Localities     *ebpf.Map `ebpf:"localities"`
 	MarkRules      *ebpf.Map `ebpf:"mark_rules"`
 	MoreStats      *ebpf.Map `ebpf:"more_stats"`
+	NatServers     *ebpf.Map `ebpf:"nat_servers"`
 	NoteRates      *ebpf.Map `ebpf:"note_rates"`
 	Notes          *ebpf.Map `ebpf:"notes"`
 	Origins        *ebpf.Map `ebpf:"origins"`
@@ -418,6 +426,7 @@ func (m *tcMaps) Close() error {
 		m.Blocks,
 		m.Buckets,
 		m.Cards,
+		m.ClientPaths,
 		m.Conns,
 		m.Controllers,
 		m.Controls,
@@ -445,6 +454,7 @@ func (m *tcMaps) Close() error {
 		m.Localities,
 		m.MarkRules,
 		m.MoreStats,
+		m.NatServers,
 		m.NoteRates,
 		m.Notes,
 		m.Origins,
@@ -522,6 +532,7 @@ type tcPrograms struct {
 	Nat64Error       *ebpf.Program `ebpf:"nat64_error"`
 	NewConn          *ebpf.Program `ebpf:"new_conn"`
 	OpenConn         *ebpf.Program `ebpf:"open_conn"`
+	ParseRest        *ebpf.Program `ebpf:"parse_rest"`
 	PersistClient    *ebpf.Program `ebpf:"persist_client"`
 	PersistTemplate  *ebpf.Program `ebpf:"persist_template"`
 	RecordEnd        *ebpf.Program `ebpf:"record_end"`
@@ -556,6 +567,7 @@ func (p *tcPrograms) Close() error {
 		p.Nat64Error,
 		p.NewConn,
 		p.OpenConn,
+		p.ParseRest,
 		p.PersistClient,
 		p.PersistTemplate,
 		p.RecordEnd,

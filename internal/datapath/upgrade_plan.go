@@ -58,6 +58,8 @@ var onLayoutChange = map[string]string{
 	directorMapReceipts:      mapCreated, // needed for a second only
 	directorMapCards:         mapCreated, // learned again from the drivers
 	directorMapTroubles:      mapCreated,
+	directorMapNatServers:    mapCreated, // the requests fill it again
+	directorMapClientPaths:   mapCreated, // learned again from ICMP
 	directorMapDevices:       mapConverted,
 	directorMapOutcomes:      mapConverted,
 }

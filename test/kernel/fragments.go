@@ -76,7 +76,7 @@ func withData(header, data []byte) []byte {
 // headerChecksum is 0 for an IPv4 header that has the right one.
 func headerChecksum(ip []byte) uint16 {
 	var sum uint32
-	for i := 0; i < ipv4Size; i += 2 {
+	for i := 0; i < 4*int(ip[0]&0xf); i += 2 {
 		sum += uint32(be.Uint16(ip[i:]))
 	}
 	sum = sum>>16 + sum&0xffff

@@ -30,6 +30,9 @@ type flow struct {
 // frames makes the frames that are sent of a packet.
 func (p *packet) frames(f flow) (frames [][]byte, err error) {
 	frame, err := p.frame(f)
+	if err == nil && p.options {
+		frame = withOptions(frame)
+	}
 	if err != nil || p.each == 0 {
 		return [][]byte{frame}, err
 	}
@@ -76,6 +79,27 @@ func (p *packet) frame(f flow) ([]byte, error) {
 		return nil, fmt.Errorf("make a frame: %w", err)
 	}
 	return append(f.ethernet(), buffer.Bytes()...), nil
+}
+
+// withOptions returns the frame with IPv4's options, or with three extension headers of IPv6. The options are those for
+// experiments (RFC 4727), which Linux neither refuses nor fills in.
+func withOptions(frame []byte) []byte {
+	if isIPv6(frame) {
+		const hopByHop, routing, destination = 0, 43, 60
+		header := slices.Clone(frame[:ethernetSize+ipv6Size])
+		chain := []byte{
+			routing, 0, 0x1e, 4, 1, 2, 3, 4,
+			destination, 0, 0, 0, 0, 0, 0, 0,
+			header[ethernetSize+6], 0, 0x1e, 4, 5, 6, 7, 8,
+		}
+		header[ethernetSize+6] = hopByHop
+		return withData(header, append(chain, frame[len(header):]...))
+	}
+
+	options := []byte{1, 0x9e, 6, 1, 2, 3, 4, 0}
+	header := slices.Concat(frame[:ethernetSize+ipv4Size], options)
+	header[ethernetSize] += byte(len(options) / 4)
+	return withData(header, frame[ethernetSize+ipv4Size:])
 }
 
 func (p *packet) transport() lvs.Protocol {

@@ -27,10 +27,11 @@ var notYet = []omission{
 //   - fragments have other sizes, and count one by one (received, isSized);
 //   - "too big" quotes the packet as it came, and a server gets it from the VIP (meaning, seen.String).
 //
-// Differences that are faults, and that the generator of sizes avoids:
-//   - a NAT server's answer must begin with its first fragment (sizer.order);
+// Differences that the generators avoid:
+//   - ip_vs's host enters itself into a recorded route or a timestamp option, and its errors quote the
+//     options (withOptions);
 //   - Drover goes by a link's MTU where a route has a lower one, unless that is locked and leads to a server:
-//     the steps "mtu clients" and "mtu servers" show that.
+//     the steps "mtu clients" and "mtu servers" show that. See docs/known-problems.md.
 
 // leftOut returns the name of what a step asks for that is left out, or "".
 func leftOut(s step) string {

@@ -92,7 +92,7 @@ func (s *sizer) converse(answered bool) {
 	s.play(client, "> "+flags) // only Drover sees an incomplete datagram, and restarts the timer for it
 	if s.protocol == "tcp" {
 		script := strings.Split("> S,< SA,> A,> PA,< A,< PA,> A,"+s.one("> FA,< FA,> A", "< FA,> FA,< A", "> RA"), ",")
-		s.play(s.client(), disordered(s.Rand, script, 0)...)
+		s.play(s.client(), disordered(s.Rand, script)...)
 	}
 }
 
@@ -102,14 +102,14 @@ func (s *sizer) play(client string, script ...string) {
 	}
 }
 
-// disordered returns the packets with some lost, some repeated and some overtaken. The first few stay in their places.
-func disordered[T any](r *rand.Rand, packets []T, fixed int) []T {
+// disordered returns the packets with some lost, some repeated and some overtaken.
+func disordered[T any](r *rand.Rand, packets []T) []T {
 	all := slices.Clone(packets)
 	for range 1 + r.IntN(3) {
-		if len(all) < fixed+2 {
+		if len(all) < 2 {
 			break
 		}
-		i, j := fixed+r.IntN(len(all)-fixed), fixed+r.IntN(len(all)-fixed)
+		i, j := r.IntN(len(all)), r.IntN(len(all))
 		switch r.IntN(4) {
 		case 0:
 			all = slices.Delete(all, i, i+1)
@@ -139,7 +139,7 @@ func (s *sizer) sendSized(direction, client, flags string, open bool) {
 		}
 		each := (size - header) &^ 7
 		data := s.padded(each + 1 + s.IntN(3*each))
-		order := s.order((data+each-1)/each, direction == "<", open && header+each <= out)
+		order := s.order((data+each-1)/each, open && header+each <= out)
 		size, options = ipSize(s.v6)+data, fmt.Sprintf(" fragments=%d:%s", each, order)
 	case !s.v6 && s.chance(50):
 		options = " nodf"
@@ -156,18 +156,14 @@ func (s *sizer) padded(size int) int {
 	return size
 }
 
-// order returns the order in which a datagram's fragments are sent. An answer begins with its first: see notyet.go.
-func (s *sizer) order(count int, answer, lossy bool) string {
-	order, fixed := strings.Split("0123456789"[:count], ""), 0
-	if answer {
-		fixed = 1
-	}
+// order returns the order in which a datagram's fragments are sent.
+func (s *sizer) order(count int, lossy bool) string {
+	order := strings.Split("0123456789"[:count], "")
 	switch {
 	case lossy && s.chance(50):
-		order = disordered(s.Rand, order, fixed)
+		order = disordered(s.Rand, order)
 	case s.chance(70):
-		rest := order[fixed:]
-		s.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
+		s.Shuffle(len(order), func(i, j int) { order[i], order[j] = order[j], order[i] })
 	}
 	return strings.Join(order, "")
 }

@@ -18,6 +18,7 @@ import (
 //	< tcp 203.0.113.5:1025 192.0.2.1:PORT0 SA 10       an answer, of the server that got the client's last packet
 //	> sctp 203.0.113.5:1025 192.0.2.1:PORT0 SACK+DATA 8  an SCTP packet: its chunks, and the bytes in each
 //	> udp 203.0.113.5:1025 192.0.2.1:PORT0 - 1472 nodf  IPv4 without DF
+//	> udp 203.0.113.5:1025 192.0.2.1:PORT0 - 9 options  with IP options, or with IPv6's extension headers
 //	> udp 203.0.113.5:1025 192.0.2.1:PORT0 - 2500 fragments=1000:202  of fragments of 1,000 bytes, these in this order
 //	mtu back 1400                                      of the link front or back, or of the routes to clients or servers
 //	wait 3s
@@ -80,6 +81,7 @@ type packet struct {
 	flags       string // of TCP, a letter each; of SCTP, its chunks
 	payload     int    // bytes
 	noDF        bool
+	options     bool
 	each        int    // bytes of data in a fragment; 0: it is sent whole
 	order       string // the fragments that are sent, a digit each
 	id          uint32 // of the fragments
@@ -131,11 +133,13 @@ func parseCommand(text string) (s step, err error) {
 
 func parsePacket(text string) (p packet, err error) {
 	fields := strings.Fields(text)
-	if len(fields) == 6 {
+	if len(fields) == 6 && fields[5] == "options" {
+		p.options = true
+	} else if len(fields) == 6 {
 		p.noDF = true
 		if fields[5] != "nodf" {
 			if _, err := fmt.Sscanf(fields[5], "fragments=%d:%s", &p.each, &p.order); err != nil {
-				return p, fmt.Errorf("packet %q: expected nodf or fragments=BYTES:ORDER at its end", text)
+				return p, fmt.Errorf("packet %q: expected options, nodf or fragments=BYTES:ORDER at its end", text)
 			}
 		}
 	} else if len(fields) != 5 {

@@ -19,9 +19,11 @@
 #include "locality.h"
 #include "make_error.h"
 #include "nat64_error.h"
+#include "options.h"
 #include "parse.h"
 #include "persist.h"
 #include "relay_error.h"
+#include "reorder.h"
 #include "replay.h"
 #include "reset.h"
 #include "schedule.h"
@@ -165,7 +167,7 @@ STAGE(answer_error)
 	if (from_here(&s->packet))
 		drop_alias(ctx, &s->packet);
 	restore_seq(ctx, &s->packet);
-	if (!make_error(ctx, s, 0))
+	if (!strip_options(ctx, &s->packet) || !make_error(ctx, s, 0))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
 	/* Recorded here and not by is_recorded, which forwarded packets pass too. */
 	if (s->answer == ANSWER_TOO_BIG)
@@ -182,79 +184,80 @@ STAGE(answer_reset)
 STAGE(icmp)
 {
 	void *end = (void *)(long)ctx->data_end;
-	__u8 *type;
+	__u8 *type = frame_at(ctx, s->packet.transport);
 
-	type = (void *)(long)ctx->data + ETH_HLEN;
-	type += s->packet.family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
 	if ((void *)(type + ICMP_HEADER) > end)
 		return finish(OUTCOME_PASS_MALFORMED, XDP_PASS);
 	if (is_error(s->packet.family, *type))
 		return relay_error(ctx, s);
-	if (s->packet.family == FAMILY_V6 && is_lapsed_ndp(ctx))
+	if (s->packet.family == FAMILY_V6 && !options_length(&s->packet) && is_lapsed_ndp(ctx))
 		return finish(OUTCOME_DROP_LEASE, XDP_DROP);
 	return finish(OUTCOME_PASS_PROTOCOL, XDP_PASS);
 }
 
-/* is_ours reports whether a later fragment, whose first was not seen, is addressed to a service. */
-static __always_inline bool is_ours(struct scratch *s, const struct control *k)
+/* refuse_options ends a packet after PARSED_REFUSED. The host may accept it, so a service's must not get there. */
+static __always_inline int refuse_options(struct scratch *s, const struct control *k)
 {
-	__u32 mark;
+	if (!is_ours(s, k))
+		return finish(OUTCOME_PASS_PROTOCOL, XDP_PASS);
+	if (is_standby(&s->packet.destination, k))
+		return finish(OUTCOME_PASS_STANDBY, XDP_PASS);
+	return finish(OUTCOME_DROP_OPTIONS, XDP_DROP);
+}
 
-	if (is_virtual(&s->packet.destination))
-		return true;
-	if (!k || !(READ(k->uses) & USES_MARKS))
-		return false;
-	mark = mark_of_fragment(&s->packet);
-	return mark && service_of_mark(s, mark, k);
+static __always_inline int after_chain(struct context *ctx, struct scratch *s, enum parsed parsed)
+{
+	struct packet *p = &s->packet;
+	struct control *k = control();
+	__u32 slot = 0;
+
+	if (!k)
+		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+	if (parsed == PARSED_TRANSPORT)
+		note_chunk(ctx, p);
+	begin(ctx, p);
+
+	switch (parsed) {
+	case PARSED_TRANSPORT:
+		if (p->flags & PACKET_FIRST_FRAGMENT)
+			return tail_call(ctx, STAGE_FRAGMENT);
+		return tail_call(ctx, find_current(p, &slot, k) ? STAGE_KNOWN : STAGE_NEW);
+	case PARSED_LATER_FRAGMENT:
+		return tail_call(ctx, STAGE_FRAGMENT);
+	case PARSED_ICMP:
+		return tail_call(ctx, STAGE_ICMP);
+	case PARSED_REFUSED:
+		return refuse_options(s, k);
+	case PARSED_PROTOCOL:
+		return finish(OUTCOME_PASS_PROTOCOL, XDP_PASS);
+	default:
+		return finish(OUTCOME_PASS_MALFORMED, XDP_PASS);
+	}
+}
+
+/* STAGE_CHAIN. As a STAGE, but a frame that XDP leaves to TC has no outcome yet. */
+SEC(HOOK_SECTION)
+int parse_rest(struct context *ctx)
+{
+	enum parsed parsed = parse_chain(ctx);
+	struct scratch *s = scratch();
+
+	if (!s)
+		return verdict_of(XDP_DROP);
+	if (!AT_TC && parsed == PARSED_SPLIT) {
+		issue_receipt(ctx, false);
+		return XDP_PASS;
+	}
+	return end(ctx, &s->packet, after_chain(ctx, s, parsed));
 }
 
 STAGE(fragment)
 {
-	struct packet *p = &s->packet;
 	struct control *k = control();
-	enum parsed parsed;
-	struct fragment_key key;
-	struct awaited *w;
-	struct fragment *f;
-	bool first = false, again;
-	__u32 id = 0;
-	int ended;
 
-	parsed = identify(ctx, p, &id, &first);
-	if (parsed != PARSED_TRANSPORT && parsed != PARSED_FRAGMENT)
-		return parsed == PARSED_PROTOCOL ? finish(OUTCOME_PASS_PROTOCOL, XDP_PASS) :
-						   finish(OUTCOME_PASS_MALFORMED, XDP_PASS);
-	key = fragment_key(p, id);
-	w = find_awaited(&key, now_ms());
-	again = was_replayed(ctx);
-	if (parsed == PARSED_TRANSPORT) {
-		if (w && !again) {
-			WRITE(w->in, p->in);
-			return put_in_order(ctx);
-		}
-		return first_fragment(ctx, s, id);
-	}
-	f = bpf_map_lookup_elem(&fragments, &key);
-	if (!f && has_askers(k)) {
-		if ((ended = later_to_asker(ctx, p, id)))
-			return ended;
-		key = fragment_key(p, id);
-		f = bpf_map_lookup_elem(&fragments, &key);
-	}
-	if (!f && !is_ours(s, k))
-		return finish(OUTCOME_PASS_NOT_OURS, XDP_PASS);
-	if (k && is_standby(&p->destination, k))
-		return finish(OUTCOME_PASS_STANDBY, XDP_PASS);
-	if (!is_for_us(ctx, p))
-		return finish(OUTCOME_PASS_OTHERHOST, XDP_PASS);
-	if (f)
-		return forward_later_fragment(ctx, p, f);
-	if (w && READ(w->in) && !again)
-		return put_in_order(ctx); /* its first is about to come in again */
-	if (again || !hold(ctx, &key, now_ms()))
-		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP);
-	f = bpf_map_lookup_elem(&fragments, &key); /* on another CPU its first may have come meanwhile */
-	return f ? forward_later_fragment(ctx, p, f) : finish(OUTCOME_HOLD_FRAGMENT, XDP_DROP);
+	if (!k)
+		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+	return s->packet.flags & PACKET_FIRST_FRAGMENT ? first_fragment(ctx, s, k) : later_fragment(ctx, s, k);
 }
 
 STAGE(tunnel)

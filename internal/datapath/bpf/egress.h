@@ -7,27 +7,40 @@
 #include "replay.h"
 #include "service.h"
 
-/* read_skb parses the tuple for lookups. It returns false for packets that we don't handle, such as later fragments
- * and those with IP options. */
+/* skip_chain finds the transport behind options or a fragment header. It returns false if we leave the packet
+ * alone. */
+__noinline int skip_chain(struct __sk_buff *skb, struct packet *p)
+{
+	struct chain c = {};
+
+	if (!p || !read_chain(skb, ETH_HLEN, p->family, &c) || c.is_later || c.is_source_routed)
+		return false;
+
+	p->protocol = c.protocol;
+	p->transport = c.transport;
+	if (c.is_fragment)
+		p->flags |= PACKET_FIRST_FRAGMENT;
+	return true;
+}
+
+/* read_skb parses the tuple for lookups. It returns false for packets without one, such as later fragments. */
 static __always_inline bool read_skb(struct __sk_buff *skb, struct packet *p)
 {
-	struct fragment_header f;
 	struct iphdr v4;
 	struct ipv6hdr v6;
 	__be16 ports[2];
 	__u8 flags = 0;
+	bool has_chain;
 
 	if (skb->protocol == bpf_htons(ETH_P_IP)) {
-		if (bpf_skb_load_bytes(skb, ETH_HLEN, &v4, sizeof(v4)) || *(__u8 *)&v4 != V4_WITHOUT_OPTIONS ||
-		    v4.frag_off & bpf_htons(IP_OFFSET))
+		if (bpf_skb_load_bytes(skb, ETH_HLEN, &v4, sizeof(v4)))
 			return false;
-		if (v4.frag_off & bpf_htons(IP_MORE_FRAGMENTS))
-			p->flags |= PACKET_FIRST_FRAGMENT;
 		set_v4(&p->source, v4.saddr);
 		set_v4(&p->destination, v4.daddr);
 		p->family = FAMILY_V4;
 		p->protocol = v4.protocol;
 		p->transport = ETH_HLEN + sizeof(v4);
+		has_chain = *(__u8 *)&v4 != V4_WITHOUT_OPTIONS || v4.frag_off & bpf_htons(IP_MORE_FRAGMENTS | IP_OFFSET);
 	} else if (skb->protocol == bpf_htons(ETH_P_IPV6)) {
 		if (bpf_skb_load_bytes(skb, ETH_HLEN, &v6, sizeof(v6)))
 			return false;
@@ -36,19 +49,12 @@ static __always_inline bool read_skb(struct __sk_buff *skb, struct packet *p)
 		p->family = FAMILY_V6;
 		p->protocol = v6.nexthdr;
 		p->transport = ETH_HLEN + sizeof(v6);
-		if (!v6.payload_len && v6.nexthdr == IPPROTO_HOPOPTS && segment_size(skb)) { /* see has_jumbo_header */
-			p->protocol = IPPROTO_TCP;
-			p->transport += JUMBO_HEADER;
-		} else if (v6.nexthdr == IPPROTO_FRAGMENT) {
-			if (read_frame(skb, p->transport, &f, sizeof(f)) || f.offset & bpf_htons(FRAGMENT6_OFFSET))
-				return false;
-			p->flags |= PACKET_FIRST_FRAGMENT;
-			p->protocol = f.next;
-			p->transport += FRAGMENT_HEADER;
-		}
+		has_chain = is_extension(v6.nexthdr);
 	} else {
 		return false;
 	}
+	if (has_chain && !skip_chain(skb, p))
+		return false;
 	if (!is_transport(p->protocol))
 		return false;
 	if (bpf_skb_load_bytes(skb, p->transport, ports, sizeof(ports)))
@@ -96,11 +102,10 @@ static __always_inline bool rewrite_source(struct __sk_buff *skb, const struct p
 /* remember_own_fragment is remember_fragment for a local server's reply. */
 __noinline int remember_own_fragment(struct __sk_buff *skb, const struct packet *p)
 {
-	struct fragment_key key = {};
-	bool first;
+	struct chain c = {};
 
-	if (p && read_fragment(skb, &key, &first))
-		remember_fragment(p, key.id);
+	if (p && read_chain(skb, ETH_HLEN, p->family, &c))
+		remember_fragment(p, c.id);
 	return 0;
 }
 
@@ -115,7 +120,7 @@ __noinline int follow_own_fragment(struct __sk_buff *skb)
 	struct dest *d;
 	bool first;
 
-	f = read_fragment(skb, &key, &first) && !first ? bpf_map_lookup_elem(&fragments, &key) : NULL;
+	f = read_fragment(skb, &key, &first) && !first ? find_fragment(&key) : NULL;
 	c = f ? conn_of_fragment(f) : NULL;
 	if (!c || !(f->slot_word & SLOT_REVERSE))
 		return c != NULL;

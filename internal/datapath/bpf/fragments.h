@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
-/* Fragments. Only the first has the ports, so it records its connection under the datagram's IP identification,
- * where the later ones look it up. A later fragment for a VIP that arrives before the first is held (hold.h). It is
- * never passed, because the host would reassemble the datagram and answer for the VIP. */
+/* Fragments. Only the first has the ports, so it records its connection under the datagram's IP identification, where
+ * the later ones look it up. A later fragment for a VIP that arrives before the first is held (hold.h). It is never
+ * passed, because the host would reassemble the datagram and answer for the VIP. One from a NAT server is held too,
+ * and passed if its first turns out to have no connection. */
 #pragma once
 
 #include "existing.h"
@@ -15,9 +16,14 @@ struct fragment_key {
 };
 
 struct fragment {
-	__u32 slot_word;  /* as in a bucket: reverse << 31 | index */
+	__u32 slot_word;  /* as in a bucket: reverse << 31 | index; 0: see remember_no_reply */
 	__u32 generation; /* the entry's, to detect that it was reused */
+	__u32 at;         /* clock, ms, when the first fragment came */
 };
+
+/* How long after its first fragment a datagram's record holds, in ms. Senders reuse the identification, and an old
+ * record would send the early fragments of a new datagram to another server or client. */
+#define FRAGMENT_TIME 2000
 
 struct {
 	__uint(type, BPF_MAP_TYPE_LRU_HASH);
@@ -26,53 +32,11 @@ struct {
 	__type(value, struct fragment);
 } fragments SEC(".maps");
 
-struct fragment_header { /* RFC 8200, Section 4.5 */
-	__u8 next;
-	__u8 reserved;
-	__be16 offset; /* in 8 bytes << 3, more << 0 */
-	__be32 id;
-};
-
-#define FRAGMENT6_MORE 1
-#define FRAGMENT6_OFFSET 0xfff8
-
-/* identify reads a fragment's IP identification and finishes parsing it. For a first fragment it also reads the
- * ports and sets *first. */
-static __always_inline enum parsed identify(struct context *ctx, struct packet *p, __u32 *id,
-					    bool *first)
-{
-	void *end = (void *)(long)ctx->data_end;
-	void *data = (void *)(long)ctx->data;
-
-	if (p->family == FAMILY_V4) {
-		struct iphdr *ip = data + ETH_HLEN;
-
-		if ((void *)(ip + 1) > end)
-			return PARSED_MALFORMED;
-		*id = ip->id;
-		*first = !(ip->frag_off & bpf_htons(IP_OFFSET));
-		if (p->protocol == IPPROTO_ICMP)
-			return PARSED_PROTOCOL;
-		return *first ? parse_transport(ip + 1, end, p) : PARSED_FRAGMENT;
-	} else {
-		struct fragment_header *f = data + ETH_HLEN + sizeof(struct ipv6hdr);
-
-		if ((void *)(f + 1) > end)
-			return PARSED_MALFORMED;
-		*id = f->id;
-		*first = !(f->offset & bpf_htons(FRAGMENT6_OFFSET));
-		p->protocol = f->next;
-		p->flags |= PACKET_FRAGMENT_HEADER;
-		p->transport += FRAGMENT_HEADER;
-		if (!is_transport(p->protocol))
-			return PARSED_PROTOCOL;
-		return *first ? parse_transport(f + 1, end, p) : PARSED_FRAGMENT;
-	}
-}
-
+/* fragment_key returns the key of a fragment's datagram. In IPv6 the protocol is no part of it (RFC 8200, Section
+ * 4.5). */
 static __always_inline struct fragment_key fragment_key(const struct packet *p, __u32 id)
 {
-	struct fragment_key key = { .id = id, .protocol = p->protocol };
+	struct fragment_key key = { .id = id, .protocol = p->family == FAMILY_V4 ? p->protocol : 0 };
 
 	key.source = p->source;
 	key.destination = p->destination;
@@ -83,13 +47,53 @@ static __always_inline struct fragment_key fragment_key(const struct packet *p, 
 static __always_inline void remember_fragment(const struct packet *p, __u32 id)
 {
 	struct fragment_key key = fragment_key(p, id);
-	struct fragment f = {};
+	struct fragment f = { .at = now_ms() };
 	struct conn *c = find(p, &f.slot_word);
 
 	if (!c)
 		return;
 	f.generation = STATE_GENERATION(READ(c->state));
 	bpf_map_update_elem(&fragments, &key, &f, BPF_ANY);
+}
+
+static __always_inline struct fragment *recent_fragment(const struct fragment_key *key)
+{
+	struct fragment *f = bpf_map_lookup_elem(&fragments, key);
+	__s32 age;
+
+	if (!f)
+		return NULL;
+	age = now_ms() - READ(f->at); /* below 0 if another CPU has read the clock after us */
+	return age < FRAGMENT_TIME && age > -FRAGMENT_TIME ? f : NULL;
+}
+
+/* find_fragment returns the record of a datagram whose first fragment had a connection, or NULL. */
+static __always_inline struct fragment *find_fragment(const struct fragment_key *key)
+{
+	struct fragment *f = recent_fragment(key);
+
+	return f && READ(f->slot_word) ? f : NULL;
+}
+
+/* remember_no_reply records that a first fragment has no connection. A NAT server has traffic of its own too, whose
+ * later fragments must not wait. */
+static __always_inline void remember_no_reply(const struct fragment_key *key)
+{
+	struct fragment none = { .at = now_ms() };
+
+	if (is_nat_server(&key->source))
+		bpf_map_update_elem(&fragments, key, &none, BPF_ANY);
+}
+
+/* may_be_reply reports whether a later fragment is a NAT server's, and its first has not shown that it is no reply. */
+static __always_inline bool may_be_reply(const struct fragment_key *key)
+{
+	struct fragment *f;
+
+	if (!is_nat_server(&key->source))
+		return false;
+	f = recent_fragment(key);
+	return !f || READ(f->slot_word);
 }
 
 /* conn_of_fragment returns the connection of a datagram's first fragment, or NULL if that has ended. */

@@ -61,14 +61,12 @@ static __always_inline int cross(struct context *ctx, const struct scratch *s, c
 }
 
 /* retuple_error rewrites an ICMP error, so that it goes the way of the tuple and quotes a packet that went back. */
-static __always_inline bool retuple_error(struct context *ctx, __u8 family, struct tuple to)
+static __always_inline bool retuple_error(struct context *ctx, struct tuple to)
 {
 	struct relay sender = { .to = to.source, .port = to.ports, .from_server = true };
 	struct relay receiver = { .to = to.destination, .port = to.ports >> 16, .from_server = false };
 
-	if (family == FAMILY_V4)
-		return rewrite4(ctx, &sender) && rewrite4(ctx, &receiver);
-	return rewrite6(ctx, &sender) && rewrite6(ctx, &receiver);
+	return rewrite_error(ctx, &sender) && rewrite_error(ctx, &receiver);
 }
 
 static __always_inline int forward_fullnat(struct context *ctx, struct scratch *s)
@@ -87,7 +85,7 @@ static __always_inline int forward_fullnat(struct context *ctx, struct scratch *
 	if (exceeded && !may_cut(ctx, p))
 		return too_big(ctx, s, exceeded);
 	if (s->outcome == OUTCOME_FORWARD_ICMP)
-		done = retuple_error(ctx, p->family, x.to);
+		done = retuple_error(ctx, x.to);
 	else if (s->outcome == OUTCOME_FORWARD_FRAGMENT)
 		done = replace_addrs(ctx, p, x.to, &unused);
 	else

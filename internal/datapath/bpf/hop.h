@@ -7,6 +7,7 @@
 #pragma once
 
 #include "device.h"
+#include "nat_servers.h"
 #include "question.h"
 
 #define HOP_REFRESH 200     /* ms */
@@ -150,6 +151,7 @@ static __noinline __s64 refresh(struct context *ctx, struct dest *d, __u32 now)
 	struct way way = { .word = READ(h->word), .via = READ(h->via), .family = d->rip_family };
 	enum resolved r;
 
+	note_nat_server(d);
 	if (d->forwarding == FORWARD_TUNNEL)
 		way.from = d->source;
 	r = look_up(ctx, &d->addr, now, &way);

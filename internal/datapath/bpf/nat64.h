@@ -5,19 +5,14 @@
 
 #include "fragments.h"
 #include "fullnat.h"
-#include "resize.h"
+#include "nat64_path.h"
+#include "options.h"
 #include "sum.h"
 
 #define HEADER_GROWTH (sizeof(struct ipv6hdr) - sizeof(struct iphdr))
 #define IPV6_SMALLEST_MTU 1280 /* RFC 8200, Section 5 */
 #define LARGEST_WHOLE 1480     /* bytes of IPv4 that make 1,500 of IPv6 */
 #define LARGEST_PIECE (IPV6_SMALLEST_MTU - HEADER_GROWTH - FRAGMENT_HEADER)
-
-/* An IPv6 header with room for a fragment header. */
-struct header6 {
-	struct ipv6hdr ip;
-	struct fragment_header extension;
-};
 
 /* mtu_for_client converts an MTU on the IPv4 side. IPv6 ignores any below its minimum. */
 static __always_inline __u32 mtu_for_client(__u32 mtu)
@@ -102,7 +97,7 @@ static __always_inline bool fix_checksum64(struct context *ctx, const struct scr
 static __always_inline int six_to_four(struct context *ctx, struct scratch *s, const struct crossing *x)
 {
 	const struct packet *p = &s->packet;
-	__u32 extension = p->transport > ETH_HLEN + sizeof(struct ipv6hdr) ? FRAGMENT_HEADER : 0;
+	__u32 extension = p->flags & PACKET_FRAGMENT_HEADER ? FRAGMENT_HEADER : 0;
 	__u32 wire = wire_length(ctx, p) - HEADER_GROWTH;
 	struct header6 was = {};
 	struct iphdr ip = {};
@@ -176,6 +171,13 @@ static __always_inline int cut_for_ipv6(struct context *ctx, const struct scratc
 	return cut(ctx, LARGEST_PIECE, s->outcome, CUT_NAT64, STATE_GENERATION(READ(c->state)) << 32 | s->slot);
 }
 
+/* stays_whole reports whether a server's datagram without DF goes to the client in one piece. Nobody fragments it
+ * further on, but many IPv6 networks drop fragments. So we take the path for Ethernet until a router objects. */
+static __always_inline bool stays_whole(const union addr *client, __u32 length)
+{
+	return length <= LARGEST_WHOLE && !exceeds_client_mtu(client, length + HEADER_GROWTH);
+}
+
 static __always_inline int four_to_six(struct context *ctx, struct scratch *s, const struct crossing *x)
 {
 	const struct packet *p = &s->packet;
@@ -188,9 +190,7 @@ static __always_inline int four_to_six(struct context *ctx, struct scratch *s, c
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	extension = fill_fragment6(&h.extension, &was) ? FRAGMENT_HEADER : 0;
 	fits = wire + HEADER_GROWTH + extension <= crossing_mtu(x);
-	/* Nobody fragments it further on. But a whole datagram stays whole if it fits Ethernet, because many IPv6 networks
-	 * drop fragments. */
-	cuts = may_cut(ctx, p) && wire > LARGEST_PIECE && (!fits || extension || wire > LARGEST_WHOLE);
+	cuts = may_cut(ctx, p) && wire > LARGEST_PIECE && (!fits || extension || !stays_whole(x->to.destination, wire));
 	if (!fits && !cuts)
 		return too_big(ctx, s, mtu_for_server(crossing_mtu(x), p->protocol));
 	if (p->protocol == IPPROTO_UDP && s->outcome != OUTCOME_FORWARD_FRAGMENT && !require_checksum(ctx))
@@ -216,5 +216,11 @@ static __always_inline int forward_nat64(struct context *ctx, struct scratch *s)
 
 	if (stopped)
 		return stopped;
+	/* Options behind a fragment header count in the offsets of all fragments (RFC 7915, Section 5.1.1). */
+	if (!is_transport(s->packet.protocol))
+		return finish(OUTCOME_DROP_NAT64, XDP_DROP);
+	if (!strip_options(ctx, &s->packet))
+		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
+
 	return s->packet.family == FAMILY_V4 ? four_to_six(ctx, s, &x) : six_to_four(ctx, s, &x);
 }

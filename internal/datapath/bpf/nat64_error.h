@@ -80,22 +80,39 @@ static __always_inline __u32 reversed(__u32 ports)
 	return ports << 16 | ports >> 16;
 }
 
-/* error_to_six turns the frame into an ICMPv6 error. It returns 0, or the outcome of the drop. */
-static __always_inline int error_to_six(struct context *ctx, const struct packet *p, struct tuple to)
+/* keep_quoted_transport turns the frame into room bytes for the new error's headers, and the 64 bits that it quotes
+ * behind them. It returns 0, or the outcome of the drop. */
+static __always_inline int keep_quoted_transport(struct context *ctx, const struct scratch *s, __u8 family, __u32 room)
 {
+	__u32 from = s->quote.transport - ETH_HLEN;
+
+	if (s->packet.length < from + QUOTED_TRANSPORT)
+		return OUTCOME_DROP_NAT64;
+	return prepare_answer(ctx, family, from, QUOTED_TRANSPORT, room) ? 0 : OUTCOME_DROP_RESIZE;
+}
+
+/* error_to_six turns the frame into an ICMPv6 error. It returns 0, or the outcome of the drop. */
+static __always_inline int error_to_six(struct context *ctx, const struct scratch *s, struct tuple to)
+{
+	const struct packet *p = &s->packet;
 	const __u32 length = sizeof(struct error6) - sizeof(struct ipv6hdr);
-	struct error4 was = {};
+	struct {
+		struct icmp_error icmp;
+		struct iphdr quoted;
+	} was = {};
 	struct icmp_error icmp;
 	struct error6 *e;
+	int failure;
 	__u64 sum;
 
-	if (p->length < sizeof(was) || read_frame(ctx, ETH_HLEN, &was, sizeof(was)))
+	if (read_frame(ctx, p->transport, &was, sizeof(was)))
 		return OUTCOME_DROP_NAT64;
 	icmp = icmp_to_six(was.icmp);
 	if (!icmp.type)
 		return OUTCOME_DROP_NAT64;
-	if (!prepare_answer(ctx, FAMILY_V6, offsetof(struct error4, ports), QUOTED_TRANSPORT, offsetof(struct error6, ports)))
-		return OUTCOME_DROP_RESIZE;
+	failure = keep_quoted_transport(ctx, s, FAMILY_V6, offsetof(struct error6, ports));
+	if (failure)
+		return failure;
 	e = (void *)(long)ctx->data + ETH_HLEN;
 	if ((void *)(e + 1) > (void *)(long)ctx->data_end)
 		return OUTCOME_DROP_RESIZE;
@@ -103,7 +120,7 @@ static __always_inline int error_to_six(struct context *ctx, const struct packet
 	*(pair32 *)&e->quoted = bpf_htonl((__u32)was.quoted.tos << 20);
 	fill_header6(&e->ip, to.source, to.destination, IPPROTO_ICMPV6, length, p->hops - 1);
 	fill_header6(&e->quoted, to.destination, to.source, p->protocol,
-		     bpf_ntohs(was.quoted.tot_len) - sizeof(was.quoted), was.quoted.ttl);
+		     bpf_ntohs(was.quoted.tot_len) - was.quoted.ihl * 4, was.quoted.ttl);
 	e->icmp = icmp;
 	e->ports = reversed(to.ports);
 	/* The pseudo-header's addresses lie just before the message. */
@@ -112,8 +129,9 @@ static __always_inline int error_to_six(struct context *ctx, const struct packet
 	return 0;
 }
 
-static __always_inline int error_to_four(struct context *ctx, const struct packet *p, struct tuple to)
+static __always_inline int error_to_four(struct context *ctx, const struct scratch *s, struct tuple to)
 {
+	const struct packet *p = &s->packet;
 	const __u32 length = sizeof(struct error4) - sizeof(struct iphdr);
 	struct {
 		struct icmp_error icmp;
@@ -124,23 +142,26 @@ static __always_inline int error_to_four(struct context *ctx, const struct packe
 	} was = {};
 	struct icmp_error icmp;
 	struct error4 *e;
-	__u32 extension;
+	__u32 extension = s->quote.transport - p->transport - ICMP_HEADER - sizeof(struct ipv6hdr);
+	int failure;
 
-	if (read_frame(ctx, ETH_HLEN + sizeof(struct ipv6hdr), &was, sizeof(was)))
+	if (read_frame(ctx, p->transport, &was, sizeof(was)))
 		return OUTCOME_DROP_NAT64;
-	extension = was.next == IPPROTO_FRAGMENT ? FRAGMENT_HEADER : 0;
+	if (was.icmp.type == ICMPV6_PKT_TOOBIG)
+		note_client_mtu(&p->source, bpf_ntohl(was.icmp.mtu6));
+
 	icmp = icmp_to_four(was.icmp, p->protocol);
-	if (!icmp.type || p->length < sizeof(struct error6) + extension)
+	if (!icmp.type)
 		return OUTCOME_DROP_NAT64;
-	if (!prepare_answer(ctx, FAMILY_V4, offsetof(struct error6, ports) + extension, QUOTED_TRANSPORT,
-			    offsetof(struct error4, ports)))
-		return OUTCOME_DROP_RESIZE;
+	failure = keep_quoted_transport(ctx, s, FAMILY_V4, offsetof(struct error4, ports));
+	if (failure)
+		return failure;
 	e = (void *)(long)ctx->data + ETH_HLEN;
 	if ((void *)(e + 1) > (void *)(long)ctx->data_end)
 		return OUTCOME_DROP_RESIZE;
 	__builtin_memset(e, 0, offsetof(struct error4, ports));
 	e->quoted.tos = bpf_ntohl(was.first) >> 20;
-	e->quoted.frag_off = bpf_htons(extension ? IP_MORE_FRAGMENTS : IP_DONT_FRAGMENT);
+	e->quoted.frag_off = bpf_htons(s->quote.is_fragment ? IP_MORE_FRAGMENTS : IP_DONT_FRAGMENT);
 	fill_header4(&e->ip, to.source, to.destination, IPPROTO_ICMP, length, p->hops - 1);
 	fill_header4(&e->quoted, to.destination, to.source, p->protocol, bpf_ntohs(was.payload) - extension, was.hops);
 	e->icmp = icmp;
@@ -157,6 +178,6 @@ static __always_inline int relay_error64(struct context *ctx, struct scratch *s)
 
 	if (stopped)
 		return stopped;
-	stopped = p->family == FAMILY_V4 ? error_to_six(ctx, p, x.to) : error_to_four(ctx, p, x.to);
+	stopped = p->family == FAMILY_V4 ? error_to_six(ctx, s, x.to) : error_to_four(ctx, s, x.to);
 	return stopped ? finish(stopped, XDP_DROP) : cross(ctx, s, &x);
 }

@@ -4,7 +4,7 @@
 
 enum outcome {
 	OUTCOME_PASS_OTHER,     /* not IPv4 or IPv6: ARP, VLAN-tagged, ... */
-	OUTCOME_PASS_PROTOCOL,  /* not TCP, UDP, SCTP or an ICMP error; or IP options, extension headers */
+	OUTCOME_PASS_PROTOCOL,  /* not TCP, UDP, SCTP or an ICMP error */
 	OUTCOME_PASS_MALFORMED, /* lengths that do not fit: left to the host to refuse */
 	OUTCOME_PASS_NOT_OURS,  /* no service and no connection */
 	OUTCOME_PASS_NO_CONN,   /* TCP or SCTP to a service, without SYN or INIT and without a connection */
@@ -59,5 +59,6 @@ enum outcome {
 	OUTCOME_HOLD_CUT,       /* too large, and goes on in fragments, which have outcomes of their own */
 	OUTCOME_ANSWER_SYN_ACK_AGAIN, /* the SYN proxy repeats its SYN-ACK */
 	OUTCOME_ANSWER_COOKIE_ALONE,  /* counted besides OUTCOME_ANSWER_SYN_COOKIE: that SYN-ACK will not be repeated */
+	OUTCOME_DROP_OPTIONS, /* for a service, with a source route or with options that can't be read */
 	OUTCOMES,
 };

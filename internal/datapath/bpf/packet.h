@@ -2,6 +2,7 @@
 /* A packet as parsed, and what the stages hand to each other. */
 #pragma once
 
+#include <stddef.h>
 #include <linux/if_ether.h>
 #include <linux/in.h>
 #include <linux/ip.h>
@@ -65,6 +66,7 @@ enum tcp_event { EVENT_SYN, EVENT_FIN, EVENT_ACK, EVENT_RST, EVENT_NONE };
 #define SPLICE_FTP_READ 0x10 /* STAGE_FTP has read it */
 #define JUMBO_HEADER 8    /* bytes (RFC 2675, Section 2) */
 #define FRAGMENT_HEADER 8 /* bytes (RFC 8200, Section 4.5) */
+#define MAX_HEADERS 2048  /* a transport's header begins before this offset of the frame; a power of two */
 
 /* A parsed packet: its flow's tuple, and what forwarding needs to know about it. */
 struct packet {
@@ -92,6 +94,43 @@ static __always_inline bool is_transport(__u8 protocol)
 	return protocol == IPPROTO_TCP || protocol == IPPROTO_UDP || protocol == IPPROTO_SCTP;
 }
 
+/* fixed_header returns the bytes of an IP header without options. */
+static __always_inline __u32 fixed_header(__u8 family)
+{
+	return family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
+}
+
+/* options_length returns the bytes of IP options, or of extension headers other than the fragment header. */
+static __always_inline __u32 options_length(const struct packet *p)
+{
+	__u32 fragment = p->flags & PACKET_FRAGMENT_HEADER ? FRAGMENT_HEADER : 0;
+
+	return p->transport - ETH_HLEN - fixed_header(p->family) - fragment;
+}
+
+/* frame_at returns a pointer to a header's offset, which the mask bounds for the verifier. Compare it with
+ * data_end. */
+static __always_inline void *frame_at(struct context *ctx, __u32 offset)
+{
+	void *header = (void *)(long)ctx->data + (offset & (MAX_HEADERS - 1));
+
+	if (!__builtin_constant_p(offset))
+		MERGE(header); /* or the compiler may add the offset once more, after the comparison */
+	return header;
+}
+
+/* What read_chain finds behind a fixed IP header. Offsets count from the frame's start. */
+struct chain {
+	__u32 transport;       /* offset of the protocol's header, or of a later fragment's data */
+	__u32 id;              /* of a fragment's datagram */
+	__u16 at;              /* IPv4: offset of the next option to read */
+	__u16 fragment_header; /* IPv6: its offset; 0: none */
+	__u8 protocol;
+	bool is_fragment;
+	bool is_later; /* a fragment, but not the first */
+	bool is_source_routed;
+};
+
 enum answer {
 	ANSWER_UNREACHABLE,
 	ANSWER_TIME_EXCEEDED,
@@ -106,6 +145,7 @@ struct scratch {
 	union addr vip; /* the source of an answer */
 	__u64 state;    /* the state word that a new entry was filled with */
 	__u64 lookup[13]; /* a struct lookup (question.h) */
+	struct chain quote; /* of the packet that an ICMP error quotes */
 	__u32 slot; /* the server that the scheduler chose */
 	struct controller controller; /* the template that a new connection is to belong to; index 0: none */
 	__u32 answer;

@@ -5,13 +5,16 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "packet.h"
+#include "chain.h"
 #include "sctp.h"
 
 enum parsed {
 	PARSED_TRANSPORT, /* TCP, UDP or SCTP; struct packet lacks only the hash and what note_chunk adds */
 	PARSED_ICMP,
-	PARSED_FRAGMENT,
+	PARSED_CHAIN, /* a fragment, or options: only the fixed header is read, and parse_chain goes on */
+	PARSED_LATER_FRAGMENT,
+	PARSED_REFUSED, /* it may be for a service, but has a source route or headers that we can't read */
+	PARSED_SPLIT,   /* the transport's header lies beyond the first buffer */
 	PARSED_ARP,
 	PARSED_OTHER,
 	PARSED_PROTOCOL,
@@ -86,11 +89,15 @@ static __always_inline enum parsed parse_udp(void *transport, void *end, struct 
 	return PARSED_TRANSPORT;
 }
 
+/* transport_header returns the bytes that parse_transport reads. */
+static __always_inline __u32 transport_header(const struct packet *p)
+{
+	return p->protocol == IPPROTO_TCP ? sizeof(struct tcphdr) : sizeof(struct udphdr);
+}
+
 static __always_inline enum parsed parse_transport(void *transport, void *end, struct packet *p)
 {
-	__u32 header = p->protocol == IPPROTO_TCP ? sizeof(struct tcphdr) : sizeof(struct udphdr);
-
-	if (ETH_HLEN + p->length < p->transport + header)
+	if (ETH_HLEN + p->length < p->transport + transport_header(p))
 		return PARSED_MALFORMED; /* what follows is the frame's padding */
 	if (p->protocol == IPPROTO_TCP)
 		return parse_tcp(transport, end, p);
@@ -115,8 +122,8 @@ static __always_inline enum parsed parse_v4(struct context *ctx, void *data, voi
 
 	if ((void *)(ip + 1) > end)
 		return PARSED_MALFORMED;
-	if (*(__u8 *)ip != V4_WITHOUT_OPTIONS)
-		return ip->version != 4 || ip->ihl < 5 ? PARSED_MALFORMED : PARSED_PROTOCOL;
+	if (ip->version != 4 || ip->ihl < 5)
+		return PARSED_MALFORMED;
 	if (!is_transport(ip->protocol) && ip->protocol != IPPROTO_ICMP)
 		return PARSED_PROTOCOL;
 	p->length = bpf_ntohs(ip->tot_len);
@@ -131,8 +138,8 @@ static __always_inline enum parsed parse_v4(struct context *ctx, void *data, voi
 	p->hops = ip->ttl;
 	p->transport = ETH_HLEN + sizeof(*ip);
 	fragment = bpf_ntohs(ip->frag_off);
-	if (fragment & (IP_MORE_FRAGMENTS | IP_OFFSET))
-		return PARSED_FRAGMENT;
+	if (fragment & (IP_MORE_FRAGMENTS | IP_OFFSET) || *(__u8 *)ip != V4_WITHOUT_OPTIONS)
+		return PARSED_CHAIN;
 	if (p->protocol == IPPROTO_ICMP)
 		return PARSED_ICMP;
 	return parse_transport(ip + 1, end, p);
@@ -155,8 +162,7 @@ static __always_inline enum parsed parse_v6(struct context *ctx, void *data, voi
 
 	if ((void *)(ip + 1) > end || ip->version != 6)
 		return PARSED_MALFORMED;
-	if (!is_transport(ip->nexthdr) && ip->nexthdr != IPPROTO_ICMPV6 &&
-	    ip->nexthdr != IPPROTO_FRAGMENT && !has_jumbo_header(ctx, ip, end))
+	if (!is_transport(ip->nexthdr) && ip->nexthdr != IPPROTO_ICMPV6 && !is_extension(ip->nexthdr))
 		return PARSED_PROTOCOL;
 	p->length = bpf_ntohs(ip->payload_len) + sizeof(*ip);
 	if (!ip->payload_len && segment_size(ctx))
@@ -169,13 +175,13 @@ static __always_inline enum parsed parse_v6(struct context *ctx, void *data, voi
 	p->protocol = ip->nexthdr;
 	p->hops = ip->hop_limit;
 	p->transport = ETH_HLEN + sizeof(*ip);
-	if (AT_TC && p->protocol == IPPROTO_HOPOPTS) {
+	if (has_jumbo_header(ctx, ip, end)) {
 		p->protocol = IPPROTO_TCP;
 		p->transport += JUMBO_HEADER;
 		return parse_transport((void *)(ip + 1) + JUMBO_HEADER, end, p);
 	}
-	if (p->protocol == IPPROTO_FRAGMENT)
-		return PARSED_FRAGMENT;
+	if (is_extension(p->protocol))
+		return PARSED_CHAIN;
 	if (p->protocol == IPPROTO_ICMPV6)
 		return PARSED_ICMP;
 	return parse_transport(ip + 1, end, p);
@@ -200,6 +206,17 @@ static __always_inline enum parsed parse(struct context *ctx, struct packet *p)
 	return PARSED_OTHER;
 }
 
+/* is_jumbo is has_jumbo_header for a parsed packet. */
+static __always_inline bool is_jumbo(struct context *ctx, const struct packet *p)
+{
+	struct ipv6hdr *ip = frame_at(ctx, ETH_HLEN);
+	void *end = (void *)(long)ctx->data_end;
+
+	if (p->family != FAMILY_V6 || p->transport != ETH_HLEN + sizeof(*ip) + JUMBO_HEADER)
+		return false;
+	return (void *)(ip + 1) <= end && has_jumbo_header(ctx, ip, end);
+}
+
 /* wire_length returns the bytes of the largest IP packet that goes out on a wire: of a GSO packet, one segment's. */
 static __always_inline __u32 wire_length(struct context *ctx, const struct packet *p)
 {
@@ -214,6 +231,7 @@ static __always_inline __u32 wire_length(struct context *ctx, const struct packe
 		read_frame(ctx, p->transport + TCP_FLAGS_OFFSET - 1, &offset, sizeof(offset));
 		header = (offset >> 4) * 4;
 	}
-	header += p->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr); /* no jumbo header */
-	return header + segment_size(ctx);
+	if (is_jumbo(ctx, p))
+		header -= JUMBO_HEADER; /* the segments have none */
+	return p->transport - ETH_HLEN + header + segment_size(ctx);
 }

@@ -6,6 +6,7 @@
 #include "cut.h"
 #include "end.h"
 #include "fragments.h"
+#include "options.h"
 
 #define MOST_REMOVED 0xffe /* bytes, by one call of bpf_skb_adjust_room; even */
 #define MOVED 56           /* bytes at a time; what it moves too much is within the carrier and the IP header */
@@ -26,10 +27,16 @@ static __always_inline bool read_carried(struct __sk_buff *skb, struct carried *
 	return !read_frame(skb, ETH_HLEN, h, offsetof(struct carried, ip) + sizeof(h->ip));
 }
 
+/* header_size returns the bytes of the packet's IP header, with its options. */
+static __always_inline __u32 header_size(const struct carried *h)
+{
+	return h->ip.ihl * 4;
+}
+
 /* piece_step returns the bytes of data in each piece but the last, which may have up to 7 more. */
 static __always_inline __u32 piece_step(const struct carried *h)
 {
-	return (h->carrier.mtu - sizeof(h->ip)) & ~7;
+	return (h->carrier.mtu - header_size(h)) & ~7;
 }
 
 struct piece_loop {
@@ -85,10 +92,10 @@ static long move_chunk(__u32 i, struct piece_loop *l)
 
 /* keep_data leaves only these bytes of the frame, behind room for an IP header. The kernel does not shorten the end of a
  * tunnel's packet, so the bytes move there, and the front is removed. */
-static __always_inline bool keep_data(struct __sk_buff *skb, __u32 at, __u32 length)
+static __always_inline bool keep_data(struct __sk_buff *skb, __u32 at, __u32 length, __u32 room)
 {
 	struct piece_loop l = { .skb = skb, .end = at + length, .by = skb->len - at - length };
-	__u32 ahead = skb->len - length - sizeof(struct iphdr) - ETH_HLEN, part = 0;
+	__u32 ahead = skb->len - length - room - ETH_HLEN, part = 0;
 	__s64 sum;
 
 	if (l.by && (bpf_loop((length + MOVED - 1) / MOVED, move_chunk, &l, 0) < 0 || !l.by))
@@ -104,24 +111,43 @@ static __always_inline bool keep_data(struct __sk_buff *skb, __u32 at, __u32 len
 	return !ahead;
 }
 
-/* keep_piece turns a clone into its fragment. */
-static __always_inline bool keep_piece(struct __sk_buff *skb, struct carried *h)
-{
-	__u32 offset = (h->carrier.piece - 1) * piece_step(h), length = bpf_ntohs(h->ip.tot_len) - offset;
-	__u32 fragment = bpf_ntohs(h->ip.frag_off) + offset / 8;
+/* An IPv4 header with its options. */
+union long_header {
+	struct iphdr ip;
+	__be32 word[16];
+};
 
+/* keep_piece turns a clone into its fragment, and returns false if that fails. Each piece has all the options: the
+ * receiver takes those of the first. */
+__noinline int keep_piece(struct __sk_buff *skb, const struct carried *h)
+{
+	union long_header header = {};
+	__u32 size, offset, length, fragment;
+
+	if (!h)
+		return false;
+	size = header_size(h);
+	MERGE(size);
+	size = ((size - 1) & (sizeof(header) - 1)) + 1;
+	if (read_frame(skb, ETH_HLEN + sizeof(h->carrier), &header, size))
+		return false;
+
+	offset = (h->carrier.piece - 1) * piece_step(h);
+	length = bpf_ntohs(h->ip.tot_len) - offset;
+	fragment = bpf_ntohs(h->ip.frag_off) + offset / 8;
 	if (length > h->carrier.mtu) {
-		length = sizeof(h->ip) + piece_step(h);
+		length = size + piece_step(h);
 		fragment |= IP_MORE_FRAGMENTS;
 	}
 	if (fragment != IP_DONT_FRAGMENT)
 		fragment &= ~IP_DONT_FRAGMENT;
-	h->ip.tot_len = bpf_htons(length);
-	h->ip.frag_off = bpf_htons(fragment);
-	h->ip.check = 0;
-	h->ip.check = fold(bpf_csum_diff(NULL, 0, (void *)&h->ip, sizeof(h->ip), 0));
-	return keep_data(skb, ETH_HLEN + sizeof(h->carrier) + sizeof(h->ip) + offset, length - sizeof(h->ip)) &&
-	       store(skb, ETH_HLEN, &h->ip, sizeof(h->ip));
+
+	header.ip.tot_len = bpf_htons(length);
+	header.ip.frag_off = bpf_htons(fragment);
+	header.ip.check = 0;
+	header.ip.check = fold(bpf_csum_diff(NULL, 0, header.word, sizeof(header), 0));
+	return keep_data(skb, ETH_HLEN + sizeof(h->carrier) + size + offset, length - size, size) &&
+	       store(skb, ETH_HLEN, &header, size);
 }
 
 /* piece_leaves is leave for a hook that writes only by helpers. */
@@ -143,16 +169,12 @@ static __always_inline int piece_leaves(struct __sk_buff *skb, __u64 hop, enum o
 __noinline int parse_piece(struct __sk_buff *skb)
 {
 	struct scratch *s = scratch();
-	bool first = false;
-	__u32 unused;
 
 	if (!s)
 		return 0;
 	s->packet = (struct packet){ .in = LOOPBACK_IFINDEX };
-	if (parse(skb, &s->packet) == PARSED_FRAGMENT && s->packet.family == FAMILY_V4)
-		identify(skb, &s->packet, &unused, &first);
-	if (first)
-		s->packet.flags |= PACKET_FIRST_FRAGMENT;
+	if (parse(skb, &s->packet) == PARSED_CHAIN)
+		parse_chain(skb);
 	return 0;
 }
 
@@ -171,7 +193,7 @@ static __always_inline int forward_piece(struct __sk_buff *skb, struct scratch *
 	s->packet.hash = c->way;
 	if (c->after == CUT_TUNNELED)
 		return tail_call(skb, STAGE_TUNNEL);
-	if (!conn_of_fragment(&(struct fragment){ s->slot, c->way >> 32 }))
+	if (!conn_of_fragment(&(struct fragment){ .slot_word = s->slot, .generation = c->way >> 32 }))
 		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP); /* the entry was reused while the piece was queued */
 	return tail_call(skb, STAGE_NAT64);
 }

@@ -17,55 +17,44 @@ static __always_inline bool is_error(__u8 family, __u8 type)
 	return type >= ICMPV6_DEST_UNREACH && type <= ICMPV6_PARAMPROB;
 }
 
-static __always_inline bool quoted_ports(void *ports, void *end, struct packet *p)
+/* quoted fills in the reversed tuple of the packet that an ICMP error quotes, and s->quote. */
+static __always_inline bool quoted(struct context *ctx, struct scratch *s)
 {
-	if (ports + 4 > end || !is_transport(p->protocol))
+	struct packet *p = &s->packet;
+	__u32 at = p->transport + ICMP_HEADER;
+	__be16 *ports;
+	void *end;
+
+	if (!read_chain(ctx, at, p->family, &s->quote) || s->quote.is_later)
 		return false;
+	if (!expose(ctx, s->quote.transport + 2 * sizeof(*ports)))
+		return false;
+
 	/* The quoted packet went the other way. */
-	p->dport = *(__be16 *)ports;
-	p->sport = *(__be16 *)(ports + 2);
-	return true;
-}
-
-/* quotes_first_fragment reports whether a quoted IPv6 header is that of the first fragment of UDP or SCTP. Its sender
- * needs the error to learn the path MTU. */
-static __always_inline bool quotes_first_fragment(const struct ipv6hdr *ip, void *end)
-{
-	const struct fragment_header *f = (const void *)(ip + 1);
-
-	return ip->nexthdr == IPPROTO_FRAGMENT && (void *)(f + 1) <= end &&
-	       (f->next == IPPROTO_UDP || f->next == IPPROTO_SCTP) && !(f->offset & bpf_htons(FRAGMENT6_OFFSET));
-}
-
-/* quoted fills in the reversed tuple of the packet that an ICMP error quotes. */
-static __always_inline bool quoted(struct context *ctx, struct packet *p)
-{
-	void *end = (void *)(long)ctx->data_end;
-	void *at = (void *)(long)ctx->data;
-
+	end = (void *)(long)ctx->data_end;
 	if (p->family == FAMILY_V4) {
-		struct iphdr *ip = at + ETH_HLEN + sizeof(*ip) + ICMP_HEADER;
+		struct iphdr *ip = frame_at(ctx, at);
 
-		if ((void *)(ip + 1) > end || ip->version != 4 || ip->ihl != 5 ||
-		    ip->frag_off & bpf_htons(IP_OFFSET))
+		if ((void *)(ip + 1) > end)
 			return false;
 		set_v4(&p->destination, ip->saddr);
 		set_v4(&p->source, ip->daddr);
-		p->protocol = ip->protocol;
-		return quoted_ports(ip + 1, end, p);
 	} else {
-		struct ipv6hdr *ip = at + ETH_HLEN + sizeof(*ip) + ICMP_HEADER;
+		struct ipv6hdr *ip = frame_at(ctx, at);
 
-		if ((void *)(ip + 1) > end || ip->version != 6)
+		if ((void *)(ip + 1) > end)
 			return false;
 		set_v6(&p->destination, &ip->saddr);
 		set_v6(&p->source, &ip->daddr);
-		p->protocol = ip->nexthdr;
-		if (!quotes_first_fragment(ip, end))
-			return quoted_ports(ip + 1, end, p);
-		p->protocol = ((struct fragment_header *)(ip + 1))->next;
-		return quoted_ports((void *)(ip + 1) + FRAGMENT_HEADER, end, p);
 	}
+
+	p->protocol = s->quote.protocol;
+	ports = frame_at(ctx, s->quote.transport);
+	if ((void *)(ports + 2) > end || !is_transport(p->protocol))
+		return false;
+	p->dport = ports[0];
+	p->sport = ports[1];
+	return true;
 }
 
 /* How to rewrite an ICMP error: the new address and port, for both its own header and the quoted one. */
@@ -75,17 +64,18 @@ struct relay {
 	bool from_server; /* outer source and quoted destination, instead of the other two */
 };
 
-static __always_inline bool rewrite4(struct context *ctx, const struct relay *r)
+static __always_inline bool rewrite4(struct context *ctx, const struct scratch *s, const struct relay *r)
 {
 	struct iphdr *ip = (void *)(long)ctx->data + ETH_HLEN;
-	struct icmp_error *icmp = (void *)(ip + 1);
+	struct icmp_error *icmp = frame_at(ctx, s->packet.transport);
 	struct iphdr *inner = (void *)(icmp + 1);
-	__be16 *port = (void *)(inner + 1);
+	__be16 *port = frame_at(ctx, s->quote.transport);
+	void *end = (void *)(long)ctx->data_end;
 	__be32 *outer_addr, *inner_addr;
 	__u64 gain, outer;
 	__sum16 check;
 
-	if ((void *)(port + 2) > (void *)(long)ctx->data_end)
+	if ((void *)(ip + 1) > end || (void *)(inner + 1) > end || (void *)(port + 2) > end)
 		return false;
 	outer_addr = r->from_server ? &ip->saddr : &ip->daddr;
 	inner_addr = r->from_server ? &inner->daddr : &inner->saddr;
@@ -104,20 +94,17 @@ static __always_inline bool rewrite4(struct context *ctx, const struct relay *r)
 	return true;
 }
 
-static __always_inline bool rewrite6(struct context *ctx, const struct relay *r)
+static __always_inline bool rewrite6(struct context *ctx, const struct scratch *s, const struct relay *r)
 {
 	struct ipv6hdr *ip = (void *)(long)ctx->data + ETH_HLEN;
-	struct icmp_error *icmp = (void *)(ip + 1);
+	struct icmp_error *icmp = frame_at(ctx, s->packet.transport);
 	struct ipv6hdr *inner = (void *)(icmp + 1);
-	__be16 *port = (void *)(inner + 1);
+	__be16 *port = frame_at(ctx, s->quote.transport);
+	void *end = (void *)(long)ctx->data_end;
 	union addr *outer_addr, *inner_addr;
 	__u64 gain;
 
-	if ((void *)port > (void *)(long)ctx->data_end)
-		return false;
-	if (inner->nexthdr == IPPROTO_FRAGMENT)
-		port += FRAGMENT_HEADER / sizeof(*port);
-	if ((void *)(port + 2) > (void *)(long)ctx->data_end)
+	if ((void *)(ip + 1) > end || (void *)(inner + 1) > end || (void *)(port + 2) > end)
 		return false;
 	outer_addr = (void *)(r->from_server ? &ip->saddr : &ip->daddr);
 	inner_addr = (void *)(r->from_server ? &inner->daddr : &inner->saddr);
@@ -133,10 +120,18 @@ static __always_inline bool rewrite6(struct context *ctx, const struct relay *r)
 	return true;
 }
 
+/* rewrite_error rewrites scratch's ICMP error, after quoted has read it. */
+static __always_inline bool rewrite_error(struct context *ctx, const struct relay *r)
+{
+	struct scratch *s = scratch();
+
+	return s && (s->packet.family == FAMILY_V4 ? rewrite4(ctx, s, r) : rewrite6(ctx, s, r));
+}
+
 static __always_inline int relay(struct context *ctx, const struct packet *p, const struct relay *r,
 				 __u64 hop)
 {
-	if (r && !(p->family == FAMILY_V4 ? rewrite4(ctx, r) : rewrite6(ctx, r)))
+	if (r && !rewrite_error(ctx, r))
 		return finish(OUTCOME_PASS_MALFORMED, XDP_PASS);
 	return send(ctx, p, hop, 0, OUTCOME_FORWARD_ICMP);
 }
@@ -146,8 +141,7 @@ static __always_inline int relay_to_host(struct context *ctx, const struct packe
 {
 	struct relay r = { .to = &d->addr, .port = server_port(c, d, READ(c->state)), .from_server = false };
 
-	if (STATE_FORWARD(READ(c->state)) == FORWARD_MASQ &&
-	    !(p->family == FAMILY_V4 ? rewrite4(ctx, &r) : rewrite6(ctx, &r)))
+	if (STATE_FORWARD(READ(c->state)) == FORWARD_MASQ && !rewrite_error(ctx, &r))
 		return finish(OUTCOME_PASS_MALFORMED, XDP_PASS);
 	return finish(OUTCOME_PASS_LOCAL_SERVER, XDP_PASS);
 }
@@ -216,12 +210,11 @@ static __always_inline bool may_begin(struct scratch *s)
 }
 
 /* says_unreachable reports whether the error would end a client's connect. */
-static __always_inline bool says_unreachable(struct context *ctx, __u8 family)
+static __always_inline bool says_unreachable(struct context *ctx, const struct packet *p)
 {
-	struct icmp_error *e = (void *)(long)ctx->data + ETH_HLEN;
+	struct icmp_error *e = frame_at(ctx, p->transport);
 
-	e = (void *)e + (family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr));
-	return (void *)(e + 1) <= (void *)(long)ctx->data_end && is_unreachable(family, e);
+	return (void *)(e + 1) <= (void *)(long)ctx->data_end && is_unreachable(p->family, e);
 }
 
 /* relay_to_asker delivers a DR or TUN server's error to a client on this host. It returns 0 for any other error. */
@@ -233,7 +226,7 @@ static __always_inline int relay_to_asker(struct context *ctx, const struct pack
 	if (!recent_asker(p, PORTS(p, sport), 0, &client) || client.by_nat)
 		return 0;
 	r.port = client.port;
-	if (!(p->family == FAMILY_V4 ? rewrite4(ctx, &r) : rewrite6(ctx, &r)))
+	if (!rewrite_error(ctx, &r))
 		return finish(OUTCOME_PASS_MALFORMED, XDP_PASS);
 	return into_lo(ctx, OUTCOME_FORWARD_ICMP);
 }
@@ -247,7 +240,7 @@ static __always_inline int relay_error(struct context *ctx, struct scratch *s)
 	__u32 slot;
 	int ended;
 
-	if (!quoted(ctx, p))
+	if (!quoted(ctx, s))
 		return tail_call(ctx, STAGE_TUNNEL_ERROR);
 	if (k && is_standby(&p->destination, k))
 		return finish(OUTCOME_PASS_STANDBY, XDP_PASS);
@@ -261,9 +254,9 @@ static __always_inline int relay_error(struct context *ctx, struct scratch *s)
 		return finish(OUTCOME_PASS_OTHERHOST, XDP_PASS);
 	if (p->hops <= 1)
 		return finish(OUTCOME_PASS_PROTOCOL, XDP_PASS);
-	if (slot & SLOT_REVERSE && says_unreachable(ctx, p->family) && holds_refusal(SLOT_INDEX(slot)))
+	if (slot & SLOT_REVERSE && says_unreachable(ctx, p) && holds_refusal(SLOT_INDEX(slot)))
 		return finish(OUTCOME_DROP_REFUSAL, XDP_DROP);
-	if (is_spliced(READ(c->state)) && (ended = splice_error(ctx, p, c, slot)))
+	if (is_spliced(READ(c->state)) && (ended = splice_error(ctx, s, c, slot)))
 		return ended;
 	if (is_fullnat(READ(c->state)))
 		return follow_fullnat(ctx, p, c, slot, OUTCOME_FORWARD_ICMP);

@@ -12,9 +12,9 @@
 /* read_fragment reports whether the packet is a fragment, and fills in its key and whether it is the first. */
 static __always_inline bool read_fragment(struct __sk_buff *skb, struct fragment_key *key, bool *first)
 {
-	struct fragment_header f;
-	struct ipv6hdr v6;
+	struct chain c = {};
 	struct iphdr v4;
+	__u8 next;
 
 	if (skb->protocol == bpf_htons(ETH_P_IP)) {
 		if (bpf_skb_load_bytes(skb, ETH_HLEN, &v4, sizeof(v4)) ||
@@ -27,15 +27,18 @@ static __always_inline bool read_fragment(struct __sk_buff *skb, struct fragment
 		*first = !(v4.frag_off & bpf_htons(IP_OFFSET));
 		return true;
 	}
-	if (skb->protocol != bpf_htons(ETH_P_IPV6) || bpf_skb_load_bytes(skb, ETH_HLEN, &v6, sizeof(v6)) ||
-	    v6.nexthdr != IPPROTO_FRAGMENT || bpf_skb_load_bytes(skb, ETH_HLEN + sizeof(v6), &f, sizeof(f)))
+
+	if (skb->protocol != bpf_htons(ETH_P_IPV6) ||
+	    read_frame(skb, ETH_HLEN + offsetof(struct ipv6hdr, nexthdr), &next, sizeof(next)) || !is_extension(next))
 		return false;
-	set_v6(&key->source, &v6.saddr);
-	set_v6(&key->destination, &v6.daddr);
-	key->id = f.id;
-	key->protocol = f.next;
-	*first = !(f.offset & bpf_htons(FRAGMENT6_OFFSET));
-	return true;
+	if (!read_chain(skb, ETH_HLEN, FAMILY_V6, &c) || !c.is_fragment)
+		return false;
+
+	key->id = c.id;
+	key->protocol = 0;
+	*first = !c.is_later;
+	return !read_frame(skb, ETH_HLEN + offsetof(struct ipv6hdr, saddr), &key->source, sizeof(key->source)) &&
+	       !read_frame(skb, ETH_HLEN + offsetof(struct ipv6hdr, daddr), &key->destination, sizeof(key->destination));
 }
 
 struct replay {

@@ -6,7 +6,7 @@
 #include <stddef.h>
 
 #include "checksum.h"
-#include "packet.h"
+#include "parse.h"
 
 #define MAX_KEPT 64  /* bytes of a packet that an answer is made from */
 #define MAX_OUTER 52 /* bytes of a tunnel's headers: IPv6, UDP and GUE */
@@ -44,13 +44,21 @@ static __always_inline bool grow_unmarked(struct context *ctx, __u32 size)
 	return !segment_size(ctx) && !bpf_skb_adjust_room(ctx, size, BPF_ADJ_ROOM_MAC, 0);
 }
 
+/* shrink_headers removes bytes between the Ethernet header and the transport's. At XDP the IP header must be written
+ * anew. */
+static __always_inline bool shrink_headers(struct context *ctx, __u32 size)
+{
+	return !bpf_skb_adjust_room(ctx, -size, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO);
+}
+
 /* drop_jumbo_header removes BIG TCP's hop-by-hop header, if there is one. GSO can't do so inside a tunnel. */
 static __always_inline bool drop_jumbo_header(struct context *ctx, struct packet *p)
 {
-	if (!segment_size(ctx) || p->transport != ETH_HLEN + sizeof(struct ipv6hdr) + JUMBO_HEADER)
+	if (!is_jumbo(ctx, p))
 		return true;
 	p->length -= JUMBO_HEADER;
-	return !bpf_skb_adjust_room(ctx, -JUMBO_HEADER, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO) &&
+	p->transport -= JUMBO_HEADER;
+	return shrink_headers(ctx, JUMBO_HEADER) &&
 	       !bpf_skb_store_bytes(ctx, ETH_HLEN + offsetof(struct ipv6hdr, nexthdr), &p->protocol, 1, 0);
 }
 
@@ -69,7 +77,20 @@ __noinline long sum_outer(struct context *ctx, __u64 size)
 	return 0;
 }
 
-#define PAST_TRANSPORT 64 /* bytes: TCP and UDP begin earlier in a frame */
+#define PAST_TRANSPORT 64 /* bytes: without options, TCP and UDP begin earlier in a frame */
+
+/* past_transport returns an offset before which the frame's TCP or UDP header begins. */
+static __always_inline __u32 past_transport(struct context *ctx)
+{
+	struct ipv6hdr *v6 = frame_at(ctx, ETH_HLEN);
+	struct iphdr *v4 = frame_at(ctx, ETH_HLEN);
+	bool has_options;
+
+	if ((void *)(v4 + 1) > (void *)(long)ctx->data_end)
+		return PAST_TRANSPORT;
+	has_options = v4->version == 4 ? v4->ihl > 5 : is_extension(v6->nexthdr);
+	return has_options ? MAX_HEADERS : PAST_TRANSPORT;
+}
 
 /* blank_frame turns the packet into a linear frame of a length, without offloads. Its contents are lost.
  *
@@ -77,8 +98,10 @@ __noinline long sum_outer(struct context *ctx, __u64 size)
  * a checksum into our answer. But the kernel ends it when the header that it belongs to is removed. */
 static __always_inline long blank_frame(struct context *ctx, __u32 length, __u32 ether_type)
 {
-	if (set_length(ctx, 2 * PAST_TRANSPORT) || bpf_skb_adjust_room(ctx, -PAST_TRANSPORT, BPF_ADJ_ROOM_MAC, 0) ||
-	    bpf_skb_adjust_room(ctx, PAST_TRANSPORT, BPF_ADJ_ROOM_MAC, 0))
+	__u32 headers = past_transport(ctx);
+
+	if (set_length(ctx, headers + PAST_TRANSPORT) || bpf_skb_adjust_room(ctx, -headers, BPF_ADJ_ROOM_MAC, 0) ||
+	    bpf_skb_adjust_room(ctx, headers, BPF_ADJ_ROOM_MAC, 0))
 		return -1;
 	if (ctx->protocol != ether_type && bpf_skb_change_proto(ctx, ether_type, 0))
 		return -1;
@@ -109,6 +132,14 @@ static __always_inline long grow_for_tunnel(struct context *ctx, __u32 size, __u
 static __always_inline bool grow_unmarked(struct context *ctx, __u32 size)
 {
 	return false;
+}
+
+static __always_inline bool shrink_headers(struct context *ctx, __u32 size)
+{
+	struct ethhdr eth = {};
+
+	return !read_frame(ctx, 0, &eth, sizeof(eth)) && !bpf_xdp_adjust_head(ctx, size) &&
+	       store(ctx, 0, &eth, sizeof(eth));
 }
 
 static __always_inline bool drop_jumbo_header(struct context *ctx, struct packet *p)

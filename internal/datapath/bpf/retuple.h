@@ -64,15 +64,11 @@ static __always_inline bool replace_addrs(struct context *ctx, const struct pack
 /* replace_ports rewrites both ports and updates the checksum. gain is the change caused by the new addresses. */
 static __always_inline bool replace_ports(struct context *ctx, const struct packet *p, __u32 ports, __u64 gain)
 {
-	void *transport = (void *)(long)ctx->data + ETH_HLEN;
+	void *transport = frame_at(ctx, p->transport);
 	void *end = (void *)(long)ctx->data_end;
-	struct udphdr *udp;
+	struct udphdr *udp = transport;
 	__u32 was;
 
-	transport += p->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
-	if (p->transport > ETH_HLEN + sizeof(struct ipv6hdr))
-		transport += FRAGMENT_HEADER; /* or JUMBO_HEADER, which is as long */
-	udp = transport;
 	if ((void *)(udp + 1) > end)
 		return false;
 	was = *(pair32 *)transport;

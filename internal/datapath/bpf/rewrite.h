@@ -136,15 +136,10 @@ static __always_inline bool replace_addr(struct context *ctx, const struct packe
 static __always_inline bool translate_summed(struct context *ctx, const struct packet *p, bool source,
 					     const union addr *to, __be16 port)
 {
-	void *transport = (void *)(long)ctx->data + ETH_HLEN;
 	__u64 gain;
 
-	if (!replace_addr(ctx, p, source, to, &gain))
-		return false;
-	transport += p->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
-	if (p->transport > ETH_HLEN + sizeof(struct ipv6hdr))
-		transport += FRAGMENT_HEADER; /* or JUMBO_HEADER, which is as long */
-	return fix_transport(ctx, transport, p, source, port, gain);
+	return replace_addr(ctx, p, source, to, &gain) &&
+	       fix_transport(ctx, frame_at(ctx, p->transport), p, source, port, gain);
 }
 
 /* translate rewrites the source or destination address and port of the packet. */

@@ -68,10 +68,15 @@ static __always_inline __s64 sum_segment(struct __sk_buff *skb, __u32 at, __u8 f
 {
 	struct ipv6hdr v6;
 	struct iphdr v4;
+	__s64 extensions;
 
 	if (family == FAMILY_V4)
 		return read_frame(skb, at, &v4, sizeof(v4)) ?: sum_whole4(&v4);
-	return read_frame(skb, at, &v6, sizeof(v6)) ?: sum_whole6(&v6);
+
+	extensions = sum_extensions(skb, at);
+	if (extensions < 0)
+		return extensions;
+	return read_frame(skb, at, &v6, sizeof(v6)) ?: sum_whole6(&v6) + extensions;
 }
 
 static __always_inline bool sum_gre(struct __sk_buff *skb, __u32 at, __u8 inner)

@@ -9,9 +9,10 @@
 
 #define MIN_ERROR_SIZE (2 * sizeof(struct ipv6hdr) + ICMP_HEADER + 8) /* with the ports that it quotes */
 
-/* shorten_error cuts an error of a family from length to keep bytes behind the Ethernet header, an even
- * number, and subtracts the removed bytes from its checksum. It returns 0, or a negative number. */
-__noinline long shorten_error(struct context *ctx, __u32 family, __u32 length, __u32 keep)
+/* shorten_error cuts an error of a family from length to keep bytes behind the Ethernet header, an even number, and
+ * subtracts the removed bytes from its checksum. transport is the offset of its ICMP header. It returns 0, or a
+ * negative number. */
+__noinline long shorten_error(struct context *ctx, __u32 family, __u32 transport, __u32 length, __u32 keep)
 {
 	struct icmp_error *icmp;
 	__s64 whole, kept;
@@ -27,12 +28,14 @@ __noinline long shorten_error(struct context *ctx, __u32 family, __u32 length, _
 	gain = (__u32)kept + (__u64)(__u32)~whole;
 	data = (void *)(long)ctx->data + ETH_HLEN;
 	end = (void *)(long)ctx->data_end;
+	icmp = frame_at(ctx, transport);
+	if ((void *)(icmp + 1) > end)
+		return -1;
 	if (family == FAMILY_V4) {
 		struct iphdr *ip = data;
 		__be16 total = bpf_htons(keep);
 
-		icmp = (void *)(ip + 1);
-		if ((void *)(icmp + 1) > end)
+		if ((void *)(ip + 1) > end)
 			return -1;
 		ip->check = adjusted(ip->check, replaced16(ip->tot_len, total));
 		ip->tot_len = total;
@@ -40,8 +43,7 @@ __noinline long shorten_error(struct context *ctx, __u32 family, __u32 length, _
 		struct ipv6hdr *ip = data;
 		__be16 payload = bpf_htons(keep - sizeof(*ip));
 
-		icmp = (void *)(ip + 1);
-		if ((void *)(icmp + 1) > end)
+		if ((void *)(ip + 1) > end)
 			return -1;
 		gain += replaced16(ip->payload_len, payload); /* the pseudo-header's length */
 		ip->payload_len = payload;

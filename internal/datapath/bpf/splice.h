@@ -130,16 +130,16 @@ static __always_inline bool is_unreachable(__u8 family, const struct icmp_error 
 
 /* splice_error translates the sequence number that an ICMP error quotes: its receiver ignores an error about a number
  * that it has not sent. It returns 0 if the error is to be relayed. */
-static __always_inline int splice_error(struct context *ctx, struct packet *p, struct conn *c, __u32 slot)
+static __always_inline int splice_error(struct context *ctx, struct scratch *s, struct conn *c, __u32 slot)
 {
+	struct packet *p = &s->packet;
 	struct splice *x = splice_of(SLOT_INDEX(slot), READ(c->state));
-	__u32 ip = p->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
-	__u32 at = ETH_HLEN + ip + ICMP_HEADER + ip + SEQ_AT;
+	__u32 at = s->quote.transport + SEQ_AT;
 	struct icmp_error e = {};
 	__be32 was = 0, seq;
 
 	if (!x || ETH_HLEN + p->length < at + sizeof(was) || read_frame(ctx, at, &was, sizeof(was)) ||
-	    read_frame(ctx, ETH_HLEN + ip, &e, sizeof(e)))
+	    read_frame(ctx, p->transport, &e, sizeof(e)))
 		return 0;
 	if (!(slot & SLOT_REVERSE))
 		seq = bpf_htonl(bpf_ntohl(was) - x->adjust.seq);
@@ -150,7 +150,7 @@ static __always_inline int splice_error(struct context *ctx, struct packet *p, s
 	else
 		seq = bpf_htonl(x->adjust.isn);
 	e.check = adjusted(e.check, replaced32(was, seq));
-	if (write_frame(ctx, at, &seq, sizeof(seq)) || write_frame(ctx, ETH_HLEN + ip, &e, sizeof(e)))
+	if (write_frame(ctx, at, &seq, sizeof(seq)) || write_frame(ctx, p->transport, &e, sizeof(e)))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	return 0;
 }

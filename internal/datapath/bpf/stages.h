@@ -15,7 +15,7 @@ enum stage {
 	STAGE_ANSWER,    /* the packet becomes an ICMP error to its sender */
 	STAGE_ENTRY,     /* the entry itself, for packets that another hook has picked out */
 	STAGE_ICMP,      /* an ICMP packet came */
-	STAGE_FRAGMENT,  /* a fragment came */
+	STAGE_FRAGMENT,  /* a parsed fragment */
 	STAGE_RAND,      /* twos, lblc, lblcr */
 	STAGE_TUNNEL,    /* the packet goes to scratch's server in a tunnel */
 	STAGE_TUNNEL_ERROR, /* an ICMP error came that may be about a tunnel's packet */
@@ -32,6 +32,7 @@ enum stage {
 	STAGE_NAT64_ERROR, /* the same, for an ICMP error */
 	STAGE_SPLICE,    /* a packet of a connection with the SYN proxy or a PROXY header */
 	STAGE_FTP,       /* a packet of an FTP control connection, or the SYN of its data connection */
+	STAGE_CHAIN,     /* a fragment or a packet with options came, and is parsed only in part */
 	STAGES,
 };
 

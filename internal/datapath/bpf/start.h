@@ -47,26 +47,6 @@ static __always_inline int transport(struct context *ctx, struct packet *p)
 	return c ? forward_known(ctx, p, c, slot, k) : tail_call_packet(ctx, p, STAGE_NEW);
 }
 
-/* first_fragment is transport for a first fragment. It also records the connection for the later fragments. */
-static __always_inline int first_fragment(struct context *ctx, struct scratch *s, __u32 id)
-{
-	struct packet *p = &s->packet;
-	struct control *k = control();
-	__u32 slot = 0;
-	struct conn *c;
-
-	if (!k)
-		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-	p->flags |= PACKET_FIRST_FRAGMENT;
-	s->fragment = id;
-	note_chunk(ctx, p);
-	c = find_current(p, &slot, k);
-	if (!c)
-		return tail_call(ctx, STAGE_NEW);
-	remember_fragment(p, id);
-	return forward_known(ctx, p, c, slot, k);
-}
-
 static __always_inline int direct(struct context *ctx, struct packet *p)
 {
 	int stopped = enter(ctx, p);
@@ -78,6 +58,8 @@ static __always_inline int direct(struct context *ctx, struct packet *p)
 	stopped = check_buffers(ctx, parsed, p);
 	if (stopped)
 		return stopped;
+	if (parsed == PARSED_CHAIN)
+		return tail_call_packet(ctx, p, STAGE_CHAIN);
 	if (parsed == PARSED_TRANSPORT)
 		note_chunk(ctx, p);
 	begin(ctx, p);
@@ -86,8 +68,6 @@ static __always_inline int direct(struct context *ctx, struct packet *p)
 		return transport(ctx, p);
 	case PARSED_ICMP:
 		return tail_call_packet(ctx, p, STAGE_ICMP);
-	case PARSED_FRAGMENT:
-		return tail_call_packet(ctx, p, STAGE_FRAGMENT);
 	case PARSED_ARP:
 		if (is_lapsed_arp(ctx))
 			return finish(OUTCOME_DROP_LEASE, XDP_DROP);

@@ -2,8 +2,10 @@
 /* The sum of a packet's bytes, for the checksum of a header in front of it. */
 #pragma once
 
+#include "chain.h"
 #include "checksum.h"
 #include "maps.h"
+#include "sctp.h"
 
 #define SUM_CHUNK 256
 #define SUM_CHUNKS 64 /* 16 KiB: more than the largest frame */
@@ -56,8 +58,7 @@ static __always_inline bool is_whole(struct context *ctx, const struct scratch *
 {
 	const struct packet *p = &s->packet;
 	void *end = (void *)(long)ctx->data_end;
-	struct udphdr *udp = (void *)(long)ctx->data + ETH_HLEN;
-	__u32 header;
+	struct udphdr *udp = frame_at(ctx, p->transport);
 
 	if (s->outcome == OUTCOME_FORWARD_ICMP || segment_size(ctx))
 		return true;
@@ -66,10 +67,8 @@ static __always_inline bool is_whole(struct context *ctx, const struct scratch *
 		return false;
 	if (p->protocol != IPPROTO_UDP)
 		return p->protocol == IPPROTO_TCP; /* SCTP has a CRC instead */
-	header = p->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
-	udp = (void *)udp + header;
 	/* UDP's checksum does not cover bytes after the datagram (RFC 9868). */
-	return (void *)(udp + 1) <= end && udp->check && bpf_ntohs(udp->len) + header == p->length;
+	return (void *)(udp + 1) <= end && udp->check && bpf_ntohs(udp->len) == transport_length(p);
 }
 
 /* sum_whole4 computes the sum of an IPv4 packet for which is_whole holds, from its IP header alone. That header sums
@@ -81,7 +80,7 @@ static __always_inline __s64 sum_whole4(const struct iphdr *ip)
 	if (ip->protocol == IPPROTO_ICMP)
 		return 0xffff; /* it has no pseudo-header */
 	return (__u64)(__u32)~ip->saddr + (__u32)~ip->daddr + (__u16)~bpf_htons(ip->protocol) +
-	       (__u16)~ip->tot_len + bpf_htons(sizeof(*ip));
+	       (__u16)~ip->tot_len + bpf_htons(ip->ihl * 4);
 }
 
 /* sum_whole6 is sum_whole4 for IPv6. The addresses and the length cancel out: the header has them, and the rest has
@@ -91,15 +90,42 @@ static __always_inline __s64 sum_whole6(const struct ipv6hdr *ip)
 	return (__u64)*(pair32 *)ip + *(pair16 *)&ip->nexthdr + (__u16)~bpf_htons(ip->nexthdr);
 }
 
+/* sum_extensions returns what to add to sum_whole6 for the extension headers of the packet at an offset, or a negative
+ * number. The pseudo-header has neither their length nor their kind. */
+__noinline long sum_extensions(struct context *ctx, __u32 at)
+{
+	__u32 first = at + sizeof(struct ipv6hdr);
+	struct chain c = {};
+	__s64 with, without;
+	__u8 kind = 0;
+
+	if (read_frame(ctx, at + offsetof(struct ipv6hdr, nexthdr), &kind, sizeof(kind)))
+		return -1;
+	if (!is_extension(kind))
+		return 0;
+	if (!read_chain(ctx, at, FAMILY_V6, &c))
+		return -1;
+
+	with = sum_bytes(ctx, c.transport - ETH_HLEN);
+	without = sum_bytes(ctx, first - ETH_HLEN);
+	if (with < 0 || without < 0)
+		return -1;
+	return fold32(replaced32(without, with) + replaced16(bpf_htons(c.protocol), bpf_htons(kind)) +
+		      bpf_htons(c.transport - first));
+}
+
 /* sum_packet returns the sum of an IP packet, or a negative number. It reads the data only if it must. */
 static __always_inline __s64 sum_packet(struct context *ctx, const struct scratch *s)
 {
 	void *end = (void *)(long)ctx->data_end;
 	void *ip = (void *)(long)ctx->data + ETH_HLEN;
+	__s64 extensions;
 
 	if (!is_whole(ctx, s))
 		return sum_bytes(ctx, s->packet.length);
 	if (s->packet.family == FAMILY_V4)
 		return ip + sizeof(struct iphdr) > end ? -1 : sum_whole4(ip);
-	return ip + sizeof(struct ipv6hdr) > end ? -1 : sum_whole6(ip);
+
+	extensions = options_length(&s->packet) ? sum_extensions(ctx, ETH_HLEN) : 0;
+	return extensions < 0 || ip + sizeof(struct ipv6hdr) > end ? -1 : sum_whole6(ip) + extensions;
 }

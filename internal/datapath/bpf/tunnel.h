@@ -33,7 +33,7 @@ static __always_inline bool made_to_fit(struct context *ctx, struct scratch *s, 
 	__u32 keep = mtu & ~1;
 
 	if (s->outcome != OUTCOME_FORWARD_ICMP ||
-	    shorten_error(ctx, s->packet.family, s->packet.length, keep))
+	    shorten_error(ctx, s->packet.family, s->packet.transport, s->packet.length, keep))
 		return false;
 	s->packet.length = keep;
 	return true;

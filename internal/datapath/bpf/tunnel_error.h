@@ -234,7 +234,8 @@ static __always_inline int relay_tunnel_error(struct context *ctx, struct scratc
 	struct conn *conn;
 	__u32 slot;
 
-	if (!read_tunnel_error(ctx, p->family, &c)) {
+	/* Our outer headers have no options that a router could echo. */
+	if (options_length(p) || !read_tunnel_error(ctx, p->family, &c)) {
 		if (is_transport(p->protocol))
 			return finish(OUTCOME_PASS_NOT_OURS, XDP_PASS);
 		return finish(OUTCOME_PASS_PROTOCOL, XDP_PASS);
