@@ -60,6 +60,9 @@ func acceptsRedirects(devices *pins.Devices, attached ifaceHooks, index int) boo
 	if pins.XDPMode(devices.ByIndex[index]) != "" && !attached.at(index, pins.XDP) {
 		return false
 	}
+	if devices.Distrusts(index, attached[index]) {
+		return false
+	}
 	return (devices.IsPhysical(index) || attached[index] == pins.AskedForXDP) && devices.AcceptsRedirects(index)
 }
 

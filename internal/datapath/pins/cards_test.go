@@ -101,6 +101,29 @@ func TestDriversWithRules(t *testing.T) {
 	}
 }
 
+func TestDistrusts(t *testing.T) {
+	r := newRack(t)
+	cards := map[string]int{"vmxnet3": r.card("eth0", "vmxnet3").Index, "ice": r.card("eth1", "ice").Index}
+	d := r.devices()
+
+	for _, row := range []struct {
+		driver string
+		why    Reason
+		want   bool
+	}{
+		{"vmxnet3", 0, true},
+		{"vmxnet3", CarriesVLANs, true},
+		{"vmxnet3", AskedForXDP, false},
+		{"ice", 0, false},
+		{"ice", AvoidsReset, false},
+		{"ice", AskedForTC, true},
+	} {
+		if got := d.Distrusts(cards[row.driver], row.why); got != row.want {
+			t.Errorf("%s, %q: got %v", row.driver, row.why, got)
+		}
+	}
+}
+
 func TestNeedsRelay(t *testing.T) {
 	r := newRack(t)
 	swaps, unknown := r.card("eth0", "igb"), r.card("eth1", "unheard_of")

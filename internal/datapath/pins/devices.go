@@ -101,6 +101,12 @@ func (d *Devices) AcceptsRedirects(index int) bool {
 	return d.features[index]&driverTransmit != 0
 }
 
+// Distrusts reports whether a driver's XDP code must be avoided, also for sending. why is the reason for the interface's
+// hook, or 0 if it has none. A user asks for TC to get round a driver's bug.
+func (d *Devices) Distrusts(index int, why Reason) bool {
+	return why == AskedForTC || why != AskedForXDP && d.hasDriver(index, driverVMXNet3)
+}
+
 // Interface returns the description of the device with the given index: its name, its hook, and the reason for that hook.
 // The hook follows from the argument "why".
 func (d *Devices) Interface(index int, why Reason) Interface {
