@@ -8,7 +8,6 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
-	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // readDevices is replaced by tests, which have no network cards.
@@ -90,9 +89,8 @@ func (c *hookChoice) explain(i *pins.Interface, vip string) {
 
 	advice := c.devices.Advise(i.Index, why, c.Refusals[i.Index])
 	i.Why, i.Asked, i.Detail = why.String(), why.Asked(), advice.Detail
-	if advice.Then != "" && !c.hasDirector {
-		up := shell.Quote("drover", "realserver", "up", "--keep", "--vip", vip, "--hook", string(advice.Then))
-		i.Remedy = append(advice.Commands, up)
+	if !c.hasDirector {
+		i.Remedy = advice.Remedy("drover", "realserver", "up", "--keep", "--vip", vip, "--hook", string(advice.Then))
 	}
 }
 
