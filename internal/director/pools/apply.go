@@ -26,10 +26,18 @@ func (d *Director) apply(pools []*poolState) {
 		pools = d.pools // after a failure, any pool may be out of date
 	}
 	var desired []lvs.ServiceState
+	written := map[lvs.ServiceKey][]lvs.Destination{}
 	same := true
 	for _, p := range pools {
 		services := append(p.services(), pool.CheckServices(p.vs)...)
-		same = same && len(p.refused) == 0 && equalServices(p.desired, services)
+		unchanged := equalServices(p.desired, services)
+		if unchanged && d.dataPathErr == nil {
+			for i := range p.applied {
+				written[p.applied[i].ServiceKey] = p.applied[i].Destinations
+			}
+		}
+
+		same = same && unchanged && len(p.refused) == 0
 		p.desired = services
 		desired = append(desired, services...)
 	}
@@ -37,7 +45,7 @@ func (d *Director) apply(pools []*poolState) {
 	if same && len(gone) == 0 && d.dataPathErr == nil {
 		return
 	}
-	c, err := d.update(desired, gone)
+	c, err := d.update(desired, gone, written)
 	if err != nil {
 		d.dataPathFailed(err)
 		return

@@ -14,7 +14,7 @@ func (d *Director) undoManualChanges() {
 	}
 	changed, err := d.manualChanges()
 	if err == nil && len(changed) > 0 {
-		_, err = d.update(changed, nil)
+		_, err = d.update(changed, nil, nil)
 	}
 	if err != nil {
 		d.dataPathFailed(err)

@@ -1,11 +1,13 @@
 package pools
 
 import (
+	"net/netip"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 // TestReloadRepairs: a reload undoes what ipvsadm has changed, but does not end a drain.
@@ -42,6 +44,32 @@ func TestRestoredServicesGetECMPBack(t *testing.T) {
 		if s.table.services[1].Flags&lvs.ECMP == 0 {
 			t.Error("the announced service lacks lvs.ECMP")
 		}
+		s.end()
+	})
+}
+
+// TestRetriesKeepADrain: "drover drain" writes to the data path, and only a change of the pool undoes that.
+func TestRetriesKeepADrain(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newScene(t, virtual(1, 11, 12, 13))
+		s.table.refuses = map[netip.Addr]error{netip.MustParseAddr("198.51.100.13"): lvs.ErrMemory}
+		s.run()
+
+		must.NoError(t, s.director.do(t.Context(), func() {
+			drained := &s.table.services[0].Destinations[1] // the newest is first
+			drained.Weight, drained.Drain = 0, true
+		}))
+
+		s.sleep(maxRetryDelay + 2*tickInterval)
+		s.wants("after retries", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=0 198.51.100.12:80=1")
+
+		must.NoError(t, s.director.do(t.Context(), func() { s.table.refuses = nil }))
+		s.sleep(maxRetryDelay + 2*tickInterval)
+		s.wants("when the server fits", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=0 198.51.100.12:80=1 198.51.100.13:80=1")
+
+		s.report("198.51.100.12", false)
+		s.wants("when the pool changes", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.13:80=1")
 		s.end()
 	})
 }

@@ -14,6 +14,7 @@ type update struct {
 	table   Table
 	before  map[lvs.ServiceKey][]destinationAddr // the services and servers that we managed before the update
 	managed map[lvs.ServiceKey][]destinationAddr // and after it
+	written map[lvs.ServiceKey][]lvs.Destination // see Director.update
 	applied map[lvs.ServiceKey]lvs.ServiceState  // what the table now holds of each desired service; rejected services are absent
 	refused map[lvs.ServiceKey][]refusal
 	splits  int // extra transactions used because the data path was full
@@ -31,14 +32,19 @@ const maxSplits = 64
 
 // update writes the desired services to the data path, and removes the obsolete ones (gone). It returns an error only if the
 // data path can't be changed at all. The result lists the individual services and servers that the data path rejected.
-func (d *Director) update(desired []lvs.ServiceState, gone map[lvs.ServiceKey][]destinationAddr) (c *update, err error) {
+//
+// written has the servers that earlier updates have written, of the services whose pools have not changed since. Those
+// servers keep what "drover drain" or ipvsadm has done to them.
+func (d *Director) update(
+	desired []lvs.ServiceState, gone map[lvs.ServiceKey][]destinationAddr, written map[lvs.ServiceKey][]lvs.Destination,
+) (c *update, err error) {
 	t, err := d.options.Open()
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = joinClose(err, t) }()
 	c = &update{
-		table: t, before: d.managed, managed: maps.Clone(d.managed),
+		table: t, before: d.managed, managed: maps.Clone(d.managed), written: written,
 		applied: map[lvs.ServiceKey]lvs.ServiceState{}, refused: map[lvs.ServiceKey][]refusal{},
 	}
 	full, err := c.commit(desired, gone)
@@ -93,7 +99,7 @@ func (c *update) commit(desired []lvs.ServiceState, gone map[lvs.ServiceKey][]de
 	is := make([]lvs.ServiceState, len(desired))
 	refused := make([][]refusal, len(desired))
 	for i := range desired {
-		if is[i], refused[i], err = putService(c.table, &desired[i], c.before[desired[i].ServiceKey]); err != nil {
+		if is[i], refused[i], err = c.putService(&desired[i]); err != nil {
 			return false, fmt.Errorf("%s: %w", desired[i].ServiceKey, err)
 		}
 	}
@@ -136,9 +142,10 @@ func isRefusal(err error) bool {
 }
 
 // putService adds or edits a service (want) and its real servers. It returns the service as the data path then holds it, and
-// the changes that the data path rejected. It deletes only servers that this director added earlier (ours), so servers added
+// the changes that the data path rejected. It deletes only servers that this director added earlier, so servers added
 // with ipvsadm stay.
-func putService(t Table, want *lvs.ServiceState, ours []destinationAddr) (is lvs.ServiceState, refused []refusal, err error) {
+func (c *update) putService(want *lvs.ServiceState) (is lvs.ServiceState, refused []refusal, err error) {
+	t := c.table
 	actual, err := t.Service(want.ServiceKey)
 	is.Service = want.Service
 	switch {
@@ -154,7 +161,7 @@ func putService(t Table, want *lvs.ServiceState, ours []destinationAddr) (is lvs
 	if err != nil {
 		return is, nil, err
 	}
-	listed, obsolete := byAddress(actual.Destinations), setOf(ours)
+	listed, obsolete := byAddress(actual.Destinations), setOf(c.before[want.ServiceKey])
 	for _, d := range want.Destinations {
 		delete(obsolete, d.Addr)
 	}
@@ -165,7 +172,15 @@ func putService(t Table, want *lvs.ServiceState, ours []destinationAddr) (is lvs
 			}
 		}
 	}
+
+	written := byAddress(c.written[want.ServiceKey])
 	for _, d := range want.Destinations {
+		alreadyWritten := written[d.Addr] != nil && sameServer(written[d.Addr], &d)
+		if alreadyWritten && listed[d.Addr] != nil {
+			is.Destinations = append(is.Destinations, d)
+			continue
+		}
+
 		server, err := putServer(t, want.ServiceKey, listed[d.Addr], d)
 		if isRefusal(err) {
 			refused, err = append(refused, refusal{d.Addr, err}), nil
