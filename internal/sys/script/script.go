@@ -63,11 +63,6 @@ func (e Exit) String() string {
 // and SIGKILL after a grace period. The error is for a program that could not be started; a nonzero status is only reported
 // in Exit. Background jobs of a program that exits in time keep running.
 func Run(ctx context.Context, c Command) (Exit, error) {
-	if c.Timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
-		defer cancel()
-	}
 	output, err := newOutput()
 	if err != nil {
 		return Exit{}, err
@@ -77,6 +72,14 @@ func Run(ctx context.Context, c Command) (Exit, error) {
 		output.finish()
 		return Exit{}, err
 	}
+
+	// The wait for the start is not the program's fault.
+	if c.Timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
+		defer cancel()
+	}
+
 	ended := make(chan struct{})
 	stopped := make(chan bool, 1)
 	go func() { stopped <- killOnCancel(ctx, cmd.Process.Pid, ended) }()

@@ -33,7 +33,7 @@ func (c *Command) start(adjust func(*exec.Cmd)) (*exec.Cmd, error) {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: credential}
 		adjust(cmd)
 		cmd.Env = slices.DeleteFunc(cmd.Environ(), isSupervisorVariable)
-		return cmd, priority.Start(cmd.Start)
+		return cmd, starting.pass(func() error { return priority.Start(cmd.Start) })
 	}
 	cmd, err := try(c.Args[0], c.Args[1:])
 	if errors.Is(err, syscall.ENOENT) {
