@@ -9,6 +9,15 @@ case $1 in
 esac
 units='drover-saved drover-realserver drover-agent drover drover-console drover-proxy'
 
+# unload unloads the data path here, and in each named network namespace, to which net_namespace may have moved a director.
+# Where Drover has loaded none, the command changes nothing.
+unload() {
+  /usr/sbin/drover datapath unload >/dev/null 2>&1
+  for namespace in /run/netns/*; do
+    [ ! -e "$namespace" ] || nsenter --net="$namespace" /usr/sbin/drover datapath unload >/dev/null 2>&1
+  done
+}
+
 # If the removal is interrupted, postinstall.sh brings back what this folder lists.
 undo=/run/drover-removal
 if [ ! -e $undo/units ] && mkdir -p $undo; then
@@ -34,9 +43,9 @@ if [ -d /var/lib/drover-agent ]; then /usr/sbin/drover agent --clear; fi
 /usr/sbin/drover realserver down >/dev/null 2>&1
 # The table of ip_vs may be another program's. It is ours only if Drover has chosen ip_vs, and keepalived has not taken over.
 if ls /run/drover/ip_vs/*/choice.json >/dev/null 2>&1; then
-  systemctl --quiet is-active keepalived 2>/dev/null || /usr/sbin/drover datapath unload >/dev/null 2>&1
+  systemctl --quiet is-active keepalived 2>/dev/null || unload
 elif ls -d /run/drover/bpf/[0-9]* >/dev/null 2>&1; then
-  /usr/sbin/drover datapath unload >/dev/null 2>&1
+  unload
 fi
 if grep -q ' /run/drover/bpf ' /proc/mounts; then
   find /run/drover/bpf -mindepth 1 -maxdepth 1 -type d -exec rm -r {} + # what other network namespaces have
