@@ -99,7 +99,8 @@ func TestParseSocket(t *testing.T) {
 		"/var/agentx/master": "unix /var/agentx/master", "unix:/run/a:b": "unix /run/a:b", "tcp:localhost:705": "tcp4 localhost:705",
 		"TCP:700": "tcp4 localhost:700", "udp:192.0.2.1": "udp4 192.0.2.1:705", "tcp6:[2001:db8::1]:7": "tcp6 [2001:db8::1]:7",
 		"udpv6:[::1]": "udp6 [::1]:705", "tcpipv6:[::1]": "tcp6 [::1]:705", "192.0.2.1:706": "tcp4 192.0.2.1:706",
-		"": "", "unix:": "", "tcp:host:0": "", "tcp:host:65536": "", "agentx/master": "", "ssh:host:22": "",
+		"localhost:705": "tcp4 localhost:705",
+		"":              "", "unix:": "", "tcp:host:0": "", "tcp:host:65536": "", "agentx/master": "", "ssh:host:22": "",
 	} {
 		network, address, err := ParseSocket(text)
 		if got := fmt.Sprint(network, " ", address); err == nil && got != want || err != nil && want != "" {
