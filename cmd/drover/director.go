@@ -30,7 +30,7 @@ type directorFlags struct {
 	vrrpOnly, checkOnly     bool
 	console, detail, dump   bool
 	test, host, stay, clear bool
-	namespace               string
+	namespace, umask        string
 }
 
 // newDirectorCommand returns `drover director`, the daemon that runs health checks and VRRP from a keepalived.conf.
@@ -89,6 +89,7 @@ configuration that can't be used. With -t it is that of "drover config check".`,
 	flags.BoolP("no-syslog", "G", false, "accepted for keepalived's sake, without effect")
 	flags.BoolVarP(&f.snmp.All, "snmp", "x", false, "serve all of keepalived's MIBs through snmpd")
 	flags.StringVarP(&f.snmp.Socket, "snmp-agent-socket", "A", "", "snmpd's AgentX socket, in place of snmp_socket")
+	flags.StringVarP(&f.umask, "umask", "u", "", "umask of the dumps, in place of the keyword umask")
 	addKeepalivedOptions(flags)
 	flags.StringVar(&f.metrics, "metrics", "", "serve Prometheus metrics at HOST:PORT, a loopback address")
 	flags.StringSliceVar(&f.interfaces, "interface", nil, "interfaces for the data path, if it is not loaded yet (default: as datapath load)")
@@ -137,7 +138,7 @@ func runDirector(ctx context.Context, env *environment, f *directorFlags) error 
 	err = director.Run(ctx, &director.Options{
 		Loader: loader, Editor: editor, Metrics: cmp.Or(f.metrics, first.Drover.MetricsAddress), PIDFile: f.pid, Process: first.Global.Process,
 		Version: programVersion(), Getenv: env.getenv, Log: logger,
-		DataPath: f.dataPath.Kind, SNMP: f.snmp,
+		DataPath: f.dataPath.Kind, SNMP: f.snmp, Umask: umaskOption(env, f.umask),
 		LoadDataPath: func(c active.Choice, keepLinks bool) error {
 			_, err := admin.LoadChosen(env.stderr, c, datapath.Options{Interfaces: f.interfaces, Await: true, KeepLinks: keepLinks})
 			return err

@@ -2,9 +2,11 @@ package main
 
 import (
 	"fmt"
+	"io/fs"
 
 	"github.com/spf13/pflag"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/net/agentx"
 )
 
@@ -29,7 +31,6 @@ var keepalivedOptions = []keepalivedOption{
 	{"log-file", "g", true, "its log is that of the unit: journalctl -u drover"},
 	{"no_bfd", "B", false, "take bfd_instance out of the configuration"},
 	{"release-vips", "X", false, ""},
-	{"umask", "u", true, ""},
 }
 
 func addKeepalivedOptions(flags *pflag.FlagSet) {
@@ -56,4 +57,18 @@ func warnOfKeepalivedOptions(env *environment, flags *pflag.FlagSet) {
 			fmt.Fprintf(env.stderr, "drover: warning: --%s of keepalived has no effect here: %s\n", o.name, o.why)
 		}
 	}
+}
+
+// umaskOption returns the value of --umask, or nil if there is none. keepalived starts with a wrong one too.
+func umaskOption(env *environment, text string) *fs.FileMode {
+	if text == "" {
+		return nil
+	}
+
+	mask, err := config.ParseUmask(text)
+	if err != nil {
+		fmt.Fprintf(env.stderr, "drover: warning: --umask %v\n", err)
+		return nil
+	}
+	return &mask
 }

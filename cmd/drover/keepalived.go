@@ -37,7 +37,7 @@ func runKeepalived(env *environment, args []string) int {
 	case flags.Changed("signum"):
 		number, ok := director.Signals[*function]
 		if !ok {
-			fmt.Fprintf(env.stderr, "keepalived: --signum %q: expected STOP, RELOAD, DATA, STATS or JSON\n", *function)
+			fmt.Fprintf(env.stderr, "keepalived: --signum %q: expected STOP, RELOAD, DATA, STATS, STATS_CLEAR or JSON\n", *function)
 			return 1
 		}
 		fmt.Fprintln(env.stdout, int(number))

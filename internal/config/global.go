@@ -72,7 +72,6 @@ var globalBlock = &blockKind{name: "global_defs", rows: []row{
 	{"enable_dbus dbus_service_name dbus_no_interface_name", Noted, "use the API over a Unix socket instead of D-Bus", nil},
 	{"nftables_ipvs nftables_ipvs_priority nftables_ipvs_start_fwmark", Noted, "Drover sets firewall marks itself: see drover mark", nil},
 	{"max_auto_priority min_auto_priority_delay", Noted, "it applies only to keepalived's own processes", nil},
-	{"umask", Noted, "only root can read the dumps, and scripts get the director's umask", nil},
 	{"set_supplementary_groups", Noted, "a script has its user's groups in any case", nil},
 	{"reload_time_file reload_repeat reload_check_config reload_file random_seed state_dump_file stats_dump_file json_dump_file " +
 		"json_version disable_local_igmp iproute_etc_dir iproute_usr_dir include_check", Noted, "it applies only to keepalived's own processes", nil},

@@ -2,6 +2,7 @@ package config
 
 import (
 	"cmp"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,10 +13,11 @@ import (
 
 // Process holds the settings of the director's process.
 type Process struct {
-	Namespace    string // net_namespace, or Options.Namespace; empty: the one that the director is started in
-	Instance     string // the keyword instance: a name for the files and the log
-	UsePIDFolder bool   // use_pid_dir
-	DumpsByNames bool   // data_use_instance
+	Namespace    string       // net_namespace, or Options.Namespace; empty: the one that the director is started in
+	Instance     string       // the keyword instance: a name for the files and the log
+	UsePIDFolder bool         // use_pid_dir
+	DumpsByNames bool         // data_use_instance
+	Umask        *fs.FileMode // of the dumps; may be nil
 
 	Startup, Shutdown TimedScript
 
@@ -79,6 +81,8 @@ var processGlobals = &blockKind{name: "global_defs", rows: []row{
 	{"shutdown_script_timeout", Acted, "1 to 1000 seconds; 10 by default", scriptTimeout(func(b *Builder) *TimedScript { return &ownProcess(b).Shutdown })},
 	{"data_use_instance", Acted, "the .data dumps are named after net_namespace and instance", since("0.4.0",
 		"the .data dumps are named after net_namespace and instance", StoreBool(func(b *Builder) *bool { return &ownProcess(b).DumpsByNames }))},
+	{"umask", Acted, "of the dumps, which otherwise only root can read; scripts get the director's umask", since("0.5.0",
+		"the dumps, which hold VRRP's passwords, get this umask", (*Builder).readUmask)},
 	{"vrrp_priority bfd_priority checker_priority", Acted, "-20 to 19: the whole director gets the lowest of these nice values, if it is below 0", since("0.4.0",
 		"the director runs with this nice value, if it is below 0", func(b *Builder, s *syntax.Statement) {
 			if n, ok := b.Number(s, -20, 19); ok {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net"
 	"os"
@@ -35,6 +36,7 @@ type Options struct {
 	Metrics      string         // HOST:PORT; may be empty
 	PIDFile      string         // may be empty
 	Process      config.Process // of the first configuration
+	Umask        *fs.FileMode   // --umask, which overrides the configuration; may be nil
 	SNMP         snmp.Flags
 	Version      string
 	Getenv       func(string) string
@@ -80,7 +82,7 @@ func serve(ctx context.Context, o *Options, l net.Listener) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	go handleSignals(ctx, stop, d, supervisor)
-	go writeDumps(ctx, d, p, o.Log)
+	go writeDumps(ctx, d, p, o)
 	go func() {
 		if err := control.Serve(ctx, l, server.Handler()); err != nil && ctx.Err() == nil {
 			o.Log.Error("the API has stopped: drover commands can't reach the director until it is restarted", "error", err)

@@ -87,15 +87,14 @@ type dumpedStats struct {
 // WriteJSON writes keepalived's JSON dump (SIGRTMIN+2), for the exporters that read it.
 func (r *Manager) WriteJSON(w io.Writer) error {
 	all := []dumped{}
-	r.forEachInstance(func(c *config.Config, in *config.Instance, s *vrrp.Status, scripts []string) {
+	r.forEachInstance(r.runner.Status(), func(c *config.Config, in *config.Instance, s *vrrp.Status, scripts []string) {
 		all = append(all, dumped{dataOf(c, in, s, scripts), statsOf(&s.Stats)})
 	})
 	return json.NewEncoder(w).Encode(all)
 }
 
 // forEachInstance calls f with each virtual router's configuration, status and tracked script commands.
-func (r *Manager) forEachInstance(f func(*config.Config, *config.Instance, *vrrp.Status, []string)) {
-	states := r.runner.Status()
+func (r *Manager) forEachInstance(states []vrrp.Status, f func(*config.Config, *config.Instance, *vrrp.Status, []string)) {
 	r.mu.Lock()
 	c, instances := r.config, r.instances
 	r.mu.Unlock()
@@ -171,9 +170,16 @@ func statsOf(s *vrrp.Stats) dumpedStats {
 }
 
 // WriteStats writes keepalived's dump of VRRP statistics (SIGUSR2).
-func (r *Manager) WriteStats(w io.Writer) error {
+func (r *Manager) WriteStats(w io.Writer) error { return r.writeStats(w, r.runner.Status()) }
+
+// WriteAndClearStats is WriteStats, and resets the statistics (STATS_CLEAR).
+func (r *Manager) WriteAndClearStats(w io.Writer) error {
+	return r.writeStats(w, r.runner.StatusAndClear())
+}
+
+func (r *Manager) writeStats(w io.Writer, states []vrrp.Status) error {
 	var out strings.Builder
-	r.forEachInstance(func(_ *config.Config, in *config.Instance, s *vrrp.Status, _ []string) {
+	r.forEachInstance(states, func(_ *config.Config, in *config.Instance, s *vrrp.Status, _ []string) {
 		n := statsOf(&s.Stats)
 		fmt.Fprintf(&out, "VRRP Instance: %s\n  Advertisements:\n    Received: %d\n    Sent: %d\n  Became master: %d\n  Released master: %d\n", in.Name, n.Received, n.Sent, n.BecameMaster, n.ReleasedMaster)
 		fmt.Fprintf(&out, "  Packet Errors:\n    Length: %d\n    TTL: %d\n    Invalid Type: %d\n    Advertisement Interval: %d\n    Address List: %d\n", n.Length, n.TTL, n.Type, n.Interval, n.AddressList)
@@ -197,7 +203,7 @@ func (r *Manager) WriteData(w io.Writer) error {
 	}
 	out.WriteString("------< VRRP Topology >------\n")
 	states := map[string]vrrp.State{}
-	r.forEachInstance(func(c *config.Config, in *config.Instance, s *vrrp.Status, scripts []string) {
+	r.forEachInstance(r.runner.Status(), func(c *config.Config, in *config.Instance, s *vrrp.Status, scripts []string) {
 		d := dataOf(c, in, s, scripts)
 		writeTopology(&out, in, s, &d, s.SyncGroup)
 		states[in.Name] = s.State

@@ -311,7 +311,12 @@ func (r *Runner) updateGroups() {
 func (r *Runner) Wait() { r.loop.Do(func() {}) }
 
 // Status returns a snapshot of each virtual router, in the order given to Set.
-func (r *Runner) Status() []Status {
+func (r *Runner) Status() []Status { return r.status(false) }
+
+// StatusAndClear is Status, and resets the counters in the same step.
+func (r *Runner) StatusAndClear() []Status { return r.status(true) }
+
+func (r *Runner) status(clearStats bool) []Status {
 	var all []Status
 	r.loop.Do(func() {
 		for _, x := range r.routers {
@@ -325,6 +330,10 @@ func (r *Runner) Status() []Status {
 				s.Handover = x.machine.handover
 			}
 			all = append(all, s)
+
+			if clearStats {
+				x.stats = Stats{}
+			}
 		}
 	})
 	return all

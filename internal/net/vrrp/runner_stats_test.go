@@ -30,3 +30,22 @@ func TestReceived(t *testing.T) {
 		})
 	}
 }
+
+func TestStatusAndClear(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var events []string
+		h := newHost(&segment{}, "alone", 1, time.Now(), &events)
+		defer h.stop()
+		h.set(instance(150))
+		time.Sleep(6 * time.Second)
+
+		before := h.Status()[0].Stats
+		if cleared := h.StatusAndClear()[0].Stats; before.Sent == 0 || !cmp.Equal(before, cleared) {
+			t.Errorf("it returns %+v, want %+v with adverts", cleared, before)
+		}
+		if diff := cmp.Diff(Stats{}, h.Status()[0].Stats); diff != "" {
+			t.Errorf("afterwards (-want +got):\n%s", diff)
+		}
+	})
+}

@@ -21,7 +21,7 @@ func TestDumps(t *testing.T) {
 	t.Parallel()
 	d := newDuo(t)
 	// The script runs only once: while it runs, keepalived dumps another state for it.
-	text := "global_defs {\n router_id dumps\n script_user root\n}\nvrrp_script good {\n script \"/usr/bin/true\"\n interval 600\n}\n" +
+	text := "global_defs {\n router_id dumps\n umask 027\n script_user root\n}\nvrrp_script good {\n script \"/usr/bin/true\"\n interval 600\n}\n" +
 		"vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n priority 150\n advert_int 1\n authentication {\n auth_type PASS\n auth_pass secret12\n }\n" +
 		" track_script {\n good\n }\n preempt_delay 5\n virtual_ipaddress {\n 192.0.2.100/24\n 192.0.2.101 dev eth0 label eth0:1\n }\n virtual_ipaddress_excluded {\n 192.0.2.102\n }\n}\n" +
 		"vrrp_instance VI_2 {\n interface eth0\n virtual_router_id 52\n version 3\n advert_int 0.5\n nopreempt\n virtual_ipaddress {\n 192.0.2.103\n }\n" +
@@ -33,11 +33,6 @@ func TestDumps(t *testing.T) {
 		"vrrp_instance VI_4 {\n interface eth0\n virtual_router_id 54\n advert_int 1\n virtual_ipaddress {\n fe80::100\n 2001:db8::100/64\n }\n}\n"
 	file := filepath.Join(d.folder, "dumps.conf")
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
-	t.Cleanup(func() { // what comes beside keepalived.data
-		for _, other := range []string{"parent", "check", "bfd"} {
-			_ = os.Remove("/tmp/keepalived_" + other + ".data")
-		}
-	})
 	volatile := regexp.MustCompile(`"last_transition":[0-9.]+|"advert_(sent|rcvd)":[0-9]+|(Sent|Received): \d+`)
 	// written returns the three files.
 	written := func(who string) (json, stats, data string) {
@@ -54,7 +49,8 @@ func TestDumps(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		read := func(path string, s unix.Signal) string {
+		read := func(name string, s unix.Signal) string {
+			path := filepath.Join(d.folder, name)
 			_ = os.Remove(path)
 			must.NoError(t, unix.Kill(to, s))
 			eventually(t, limit, func() string { // keepalived writes it piece by piece
@@ -65,10 +61,18 @@ func TestDumps(t *testing.T) {
 			})
 			text, err := os.ReadFile(path)
 			must.NoError(t, err)
+			if mode := must.Get(os.Stat(path)).Mode(); mode != 0o640 {
+				t.Errorf("%s writes %s with the mode %v", who, name, mode)
+			}
 			_ = os.Remove(path)
 			return strings.TrimSpace(volatile.ReplaceAllString(strings.ReplaceAll(string(text), `\/`, "/"), "…")) // JSON has both forms
 		}
-		json, stats, data = read("/tmp/keepalived.json", 36), read("/tmp/keepalived.stats", unix.SIGUSR2), read("/tmp/keepalived.data", unix.SIGUSR1)
+		json, stats, data = read("keepalived.json", 36), read("keepalived.stats", unix.SIGUSR2), read("keepalived.data", unix.SIGUSR1)
+
+		const statsClear = 63
+		stats += read("keepalived.stats", statsClear)
+		stats += read("keepalived.stats", unix.SIGUSR2)
+
 		d.end(high, unix.SIGTERM)
 		return json, stats, data
 	}

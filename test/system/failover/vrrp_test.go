@@ -84,8 +84,7 @@ func (d *duo) run(n, who, file string) {
 	defer log.Close()
 	cmd := exec.Command("ip", line...)
 	cmd.Stdout, cmd.Stderr = log, log
-	// keepalived would write its dumps into TMPDIR, and drover writes them where keepalived does without.
-	cmd.Env = append(os.Environ(), "DROVER_RUN="+filepath.Join(d.folder, "run"), "TMPDIR=/tmp")
+	cmd.Env = append(os.Environ(), "DROVER_RUN="+filepath.Join(d.folder, "run"), "TMPDIR="+d.folder) // for the dumps
 	must.NoError(d.t, cmd.Start())
 	d.runs[n] = cmd
 }
