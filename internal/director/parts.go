@@ -2,6 +2,7 @@ package director
 
 import (
 	"context"
+	"net/netip"
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/daemon"
@@ -68,6 +69,7 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	routes := daemon.AddVital(d, anycast.New(host, anycast.Options{
 		Sync: p.sync, Pools: p.pools, DataPath: []anycast.Reporter{path.chooser, hooks, outages}, FollowBFD: p.bfd.Follow, DrainFile: besideState(state.Path, drainSuffix),
 		InterfaceTo: hookwatch.InterfaceTo, CountOwned: countOwned, EndOrphans: endOrphans,
+		KeepLocal: func(needed []netip.Addr) { p.routers.KeepLocal(needed) },
 	}))
 	p.routers = daemon.AddVital(d, failover.New(host, path.forRouters(o.Loader.VRRPOnly), p.pools, p.sync, p.bfd))
 	daemon.Add(d, "discover", newDiscover(d, o, state, p.pools))

@@ -18,6 +18,7 @@ import (
 const (
 	reasonLastConnections = "until its last connection ends"
 	reasonShared          = "%s announces it too"
+	reasonUnrouted        = "no router uses the route to the local address %s: let it pass their filters"
 )
 
 // localState is the state of the routes to FULLNAT's local addresses. The servers reply to the director that has opened a
@@ -52,6 +53,7 @@ func (p *Part) setLocal(c *config.Config) {
 	if p.config == nil {
 		*l = localState{scanning: l.scanning}
 		p.options.Sync.SetLocal(nil)
+		p.options.KeepLocal(nil)
 		return
 	}
 	l.used, l.byVIP = c.AnnouncesFullNAT(), p.config.LocalByVIP(c)
@@ -94,7 +96,18 @@ func (p *Part) followLocal(fault string) {
 	l.routes = routes
 	set, _ := offered.IPSet() // the addresses are valid
 	p.options.Sync.SetLocal(set.Ranges())
+	p.options.KeepLocal(l.removed())
 	p.scan(peers)
+}
+
+// removed returns the addresses that are no longer in the file, but still have a route.
+func (l *localState) removed() (addrs []netip.Addr) {
+	for a := range l.routes {
+		if !l.listed[a] {
+			addrs = append(addrs, a)
+		}
+	}
+	return addrs
 }
 
 // routeOf decides about one address, which the director at peer announces if that is valid. The one who came first keeps it.

@@ -27,6 +27,7 @@ type fakeTable struct {
 	slow     time.Duration // a count takes so long
 	scans    int
 	orphaned []netip.Addr
+	kept     []netip.Addr // on their interfaces
 	ours     []netipx.IPRange
 	theirs   map[netipx.IPRange]netip.Addr
 }
@@ -202,6 +203,31 @@ func TestRemovedLocalAddressOutlastsItsConnections(t *testing.T) {
 				t.Errorf("while it stops it sends %v, want the local address", s.sent)
 			}
 		})
+	})
+}
+
+func TestRemovedLocalAddressIsKeptOnItsInterface(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := startFullNAT(t)
+		keeps := func(want ...netip.Addr) {
+			t.Helper()
+			s.with(func() {
+				if !slices.Equal(s.table.kept, want) {
+					t.Errorf("it keeps %v, want %v", s.table.kept, want)
+				}
+			})
+		}
+
+		s.sends(t, func() { s.connect(); s.table.open = map[netip.Addr]int{localAddr(1): 1} }, "100 1 2")
+		s.Set(fullNATConfig(localAddr(2)))
+		keeps(localAddr(1)) // at once, because the virtual routers get the file next
+
+		s.sends(t, func() { s.table.open = nil }, "100 2")
+		keeps()
+
+		s.Set(fullNATConfig(localAddr(3)))
+		s.Set(&config.Config{})
+		keeps()
 	})
 }
 

@@ -55,6 +55,8 @@ type Options struct {
 	// CountOwned and EndOrphans are those of datapath.Table. They read the whole connection table.
 	CountOwned func(ours func(netip.Addr) bool) (map[netip.Addr]int, error)
 	EndOrphans func(orphaned func(netip.Addr) bool) error
+	// KeepLocal receives the local addresses that a reload has removed, and that are announced for their last connections.
+	KeepLocal func([]netip.Addr)
 
 	open func(bgp.Settings, func()) (session, error)
 }
@@ -67,8 +69,9 @@ type Part struct {
 	stale     atomic.Bool // the pools have changed
 	bfdLost   sync.Map    // the reasons, by the name of the BFD session, until reconcile takes them
 	published atomic.Pointer[status.BGP]
-	unread    atomic.Pointer[[]status.LeftOut] // the password files that the last reload could not use
-	scans     sync.WaitGroup                   // of the connection table
+	unread    atomic.Pointer[[]status.LeftOut]          // the password files that the last reload could not use
+	unrouted  atomic.Pointer[map[netip.Addr]netip.Addr] // by VIP, a local address whose route no router uses
+	scans     sync.WaitGroup                            // of the connection table
 
 	mu        sync.Mutex   // protects what follows; held during reconcile
 	config    *bgpconf.BGP // nil: BGP is off, or the part has stopped

@@ -77,6 +77,7 @@ func start(t *testing.T, folder string) *scene {
 		Sync: s, Pools: all, DataPath: []Reporter{all}, FollowBFD: func(f func(string, bool, string)) { s.bfd = f }, DrainFile: filepath.Join(folder, "drained"),
 		open:        func(bgp.Settings, func()) (session, error) { s.with(func() { s.opened++ }); return s, nil },
 		InterfaceTo: func(netip.Addr) string { return "eth0" }, CountOwned: s.countOwned, EndOrphans: s.endOrphans,
+		KeepLocal: func(addrs []netip.Addr) { s.with(func() { s.table.kept = addrs }) },
 	})
 	ctx, cancel := context.WithCancel(t.Context())
 	var running sync.WaitGroup

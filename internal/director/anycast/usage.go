@@ -16,6 +16,7 @@ const (
 	routineInterval = 30 * time.Second // between traces otherwise
 	doubtTime       = 8 * time.Second  // for which a pause is traced again, until a trace arrives
 	mostTraces      = 32               // in one round
+	confirmed       = 2                // failed traces in a row; a router may take a moment to install a route
 	// closedTime is how long a closed connection stays in the table, by default.
 	closedTime = 2 * time.Minute
 	// shareOfEach is how many connections for each director must all pass this one by. Chance does that once in nine million.
@@ -107,8 +108,18 @@ func (u *usage) due(now time.Time) []offer {
 	return due[:min(len(due), mostTraces)]
 }
 
-// note records a trace. One that vanishes proves nothing beside other directors: the router may have sent it to one of them.
+// note records the trace of a VIP's offer.
 func (u *usage) note(now time.Time, o offer, r traced, s site) {
+	t := u.trails[o]
+	t.note(now, r, s)
+
+	if t.failures > 0 && !t.missed {
+		t.acquitted = u.vips[o.vip].last.Sub(t.since) >= quietTime
+	}
+}
+
+// note records a trace. One that vanishes proves nothing beside other directors: the router may have sent it to one of them.
+func (t *trail) note(now time.Time, r traced, s site) {
 	var sign status.RouteSign
 	switch {
 	case r.Unreachable:
@@ -118,7 +129,6 @@ func (u *usage) note(now time.Time, o offer, r traced, s site) {
 	case !r.Arrived && r.hairpins && s.alone:
 		sign = status.SignVanished
 	}
-	t := u.trails[o]
 	if sign == "" && !r.Arrived && t.failures > 0 && !t.missed { // routers limit the rate of their errors
 		t.at, t.missed = now, true
 		return
@@ -127,14 +137,12 @@ func (u *usage) note(now time.Time, o offer, r traced, s site) {
 		*t = trail{at: now, arrived: r.Arrived}
 		return
 	}
-	since := cmp.Or(t.since, now)
-	*t = trail{at: now, sign: sign, failures: t.failures + 1, since: since, acquitted: u.vips[o.vip].last.Sub(since) >= quietTime}
+	*t = trail{at: now, sign: sign, failures: t.failures + 1, since: cmp.Or(t.since, now)}
 }
 
 // unused returns the routes that the evidence speaks against. While packets come, or after an acquittal, a router's failed
 // traces count only if another router's arrive.
 func (u *usage) unused(now time.Time, s site) (found []status.UnusedRoute) {
-	const confirmed = 2 // failures; a router may take a moment to install a route
 	arrives, mayHaveRoute, blamed := map[netip.Addr]bool{}, map[netip.Addr]bool{}, map[netip.Addr]bool{}
 	for o, t := range u.trails {
 		arrives[o.vip] = arrives[o.vip] || t.arrived

@@ -3,6 +3,7 @@ package anycast
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"sync/atomic"
 	"time"
 
@@ -13,13 +14,15 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
-// A Watch is a second part, which finds the routes that were sent and that routers don't use. It changes no route, and so is
-// not vital.
+// A Watch is a second part, which finds the routes that were sent and that routers don't use. Without it the
+// routes stay, so it is not vital.
 type Watch struct {
-	offers   func() []offer
-	services func() ([]lvs.ServiceState, error)
-	peers    func() (n int, known bool)
-	trace    func(ctx context.Context, offers []offer, control bool) (map[offer]traced, error)
+	offers      func() []offer
+	localOffers func() []offer
+	setUnrouted func(map[netip.Addr]netip.Addr)
+	services    func() ([]lvs.ServiceState, error)
+	peers       func() (n int, known bool)
+	trace       func(ctx context.Context, offers []offer, control bool) (map[offer]traced, error)
 
 	config atomic.Pointer[config.Config]
 	unused atomic.Pointer[[]status.UnusedRoute]
@@ -29,7 +32,10 @@ type Watch struct {
 // Watch returns the Watch of p's routes. services returns the data path's services with their counters, and peers the number
 // of other directors, which is known only with connection sync.
 func (p *Part) Watch(services func() ([]lvs.ServiceState, error), peers func() (n int, known bool)) *Watch {
-	return &Watch{offers: p.offers, services: services, peers: peers, trace: traceOffers, wake: make(chan struct{}, 1)}
+	return &Watch{
+		offers: p.offers, localOffers: p.localOffers, setUnrouted: p.setUnrouted,
+		services: services, peers: peers, trace: traceOffers, wake: make(chan struct{}, 1),
+	}
 }
 
 // offers returns the routes that routers were sent, apart from last resorts.
@@ -61,13 +67,17 @@ const watchInterval = 2 * time.Second
 // Run collects the evidence until ctx ends.
 func (w *Watch) Run(ctx context.Context) error {
 	defer w.unused.Store(nil)
+	defer w.setUnrouted(nil)
+
 	var u usage
+	var local localUsage
 	for {
 		var poll <-chan time.Time
 		if c := w.config.Load(); c == nil || bgpconf.Of(c) == nil {
-			u = usage{}
+			u, local = usage{}, localUsage{}
+			w.setUnrouted(nil)
 			w.unused.Store(nil)
-		} else if err := w.poll(ctx, &u, c); err != nil {
+		} else if err := w.poll(ctx, &u, &local, c); err != nil {
 			return err
 		} else {
 			poll = sleep.Tick(watchInterval)
@@ -81,7 +91,7 @@ func (w *Watch) Run(ctx context.Context) error {
 	}
 }
 
-func (w *Watch) poll(ctx context.Context, u *usage, c *config.Config) error {
+func (w *Watch) poll(ctx context.Context, u *usage, local *localUsage, c *config.Config) error {
 	services, err := w.services()
 	if err != nil {
 		return nil //nolint:nilerr // the doctor reports a data path that can't be read; the last result stands
@@ -103,6 +113,28 @@ func (w *Watch) poll(ctx context.Context, u *usage, c *config.Config) error {
 		}
 	}
 	w.unused.Store(new(u.unused(now, s)))
+
+	var offers []offer
+	if !c.Drover.NoProbes {
+		offers = w.localOffers()
+	}
+	local.count(now, offers, services)
+	return w.traceLocal(ctx, now, local, services)
+}
+
+// traceLocal traces the routes to local addresses that are due, and passes the result on to the Part.
+func (w *Watch) traceLocal(ctx context.Context, now time.Time, u *localUsage, services []lvs.ServiceState) error {
+	if due := u.due(now); len(due) > 0 {
+		results, err := w.trace(ctx, due, true)
+		if err != nil {
+			return fmt.Errorf("probe the routes to local addresses: %w", err)
+		}
+		for _, o := range due {
+			u.trails[o].note(now, results[o], site{alone: true}) // no other director has this address
+		}
+	}
+
+	w.setUnrouted(u.unrouted(now, services))
 	return nil
 }
 

@@ -20,6 +20,8 @@ type localMover struct {
 	mu        sync.Mutex // protects what follows, and keeps the calls of announcer in order
 	config    *config.Config
 	resources []announce.Resources
+	needed    []netip.Addr       // see KeepLocal
+	removed   []announce.Address // those of them that an earlier configuration has placed
 }
 
 func newLocalMover(announcer *announce.Manager) *localMover {
@@ -30,8 +32,12 @@ func newLocalMover(announcer *announce.Manager) *localMover {
 func (m *localMover) set(c *config.Config, resources []announce.Resources) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
+	before := m.staticAddresses()
 	m.config, m.resources = c, resources
-	m.announcer.Set(resources)
+	m.removed = m.stillNeeded(before)
+	m.announce()
+
 	select {
 	case m.reloaded <- struct{}{}:
 	default:
@@ -111,6 +117,6 @@ func (m *localMover) move(networks []announce.OwnAddress) {
 	}
 	if moved {
 		m.resources = resources
-		m.announcer.Set(resources)
+		m.announce()
 	}
 }

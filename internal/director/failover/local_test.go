@@ -76,3 +76,33 @@ func TestLocalAddressLeavesLoopback(t *testing.T) {
 		h.await("with its network", where, "eth1")
 	})
 }
+
+func TestRemovedLocalAddressStaysWhileNeeded(t *testing.T) {
+	withHost(t, func(h *testHost) {
+		const held = "ip -o address show dev eth1 to 198.51.100.192/26 | awk '{print $4}' | sort | xargs"
+		m := newLocalMover(h.Manager)
+		reload := func(addrs ...netip.Addr) {
+			c := &config.Config{}
+			for _, a := range addrs {
+				c.Local = append(c.Local, config.LocalAddress{Addr: a})
+			}
+			own := []announce.OwnAddress{{Prefix: netip.MustParsePrefix("198.51.100.1/24"), Device: "eth1"}}
+			m.set(c, []announce.Resources{{Name: staticName, Static: true, Addresses: placeLocal(c, own)[staticName]}})
+		}
+		busy := netip.MustParseAddr("198.51.100.200")
+		idle := netip.MustParseAddr("198.51.100.201")
+		fresh := netip.MustParseAddr("198.51.100.202")
+
+		reload(busy, idle)
+		h.start()
+		h.await("at first", held, "198.51.100.200/32 198.51.100.201/32")
+
+		m.keep([]netip.Addr{busy})
+		reload()
+		reload(fresh)
+		h.await("after two reloads", held, "198.51.100.200/32 198.51.100.202/32")
+
+		m.keep(nil)
+		h.await("after its last connection", held, "198.51.100.202/32")
+	})
+}
