@@ -38,6 +38,7 @@ var allowances = []allowance{
 		return m.step() == "reload" && m.keepalived[key] != "" && isIdle(m.drover[key]) && !m.oldFile.has(address) && m.file.has("real_server "+address)
 	}},
 	{entry: "A server that a FILE_CHECK has taken out stays out through a reload.", covers: briefReturn},
+	{entry: "A server that a FILE_CHECK holds out brings no quorum at a reload.", lasts: true, covers: borrowedQuorum},
 	{entry: "A reload that leaves a quorum met does not report it as lost.", lasts: true, covers: falseQuorumLoss},
 	{entry: "A server that a reload adds takes the result of the same check on another.", lasts: true, covers: func(m *moment, key string) bool {
 		return m.replacesServers() && strings.Contains(key, " VS") && len(events(m.keepalived[key])) > len(events(m.drover[key]))
@@ -182,6 +183,12 @@ func briefReturn(m *moment, key string) bool {
 		strings.HasSuffix(m.keepalived[key], "_up") && strings.Contains(m.keepalived[key], "_down")
 	newSorry := m.changes("sorry_server") && (m.drover[key] == "quorum_down" || m.drover[key] == "DOWN") && strings.Contains(key, " VS")
 	return cycle && (m.drover[key] == "" || newSorry)
+}
+
+// borrowedQuorum covers a quorum that keepalived gains with such a server, and then keeps by the hysteresis.
+func borrowedQuorum(m *moment, key string) bool {
+	onlyKeepalivedGains := m.keepalived.quorumEvents() == "UP" && m.drover.quorumEvents() == ""
+	return strings.Contains(key, " VS") && m.oldFile.has("FILE_CHECK") && m.revives() && onlyKeepalivedGains && m.withinHysteresis()
 }
 
 // falseQuorumLoss covers a loss that keepalived reports in the middle of a reload. It judges the remaining servers by the old

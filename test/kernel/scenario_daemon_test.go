@@ -48,7 +48,12 @@ var scripts = map[string]string{
 // newRival prepares a daemon for so many scenarios. All ends with the test.
 func newRival(t *testing.T, d *director, scenarios int) *rival {
 	t.Helper()
-	r := &rival{director: d, t: t, folder: t.TempDir(), listeners: map[string]net.Listener{}, events: map[int]map[string][]string{}}
+
+	// Not t.TempDir: a repeated subtest's name has a "#", which would begin a comment in keepalived.conf.
+	folder := must.Get(os.MkdirTemp("", "rival"))
+	t.Cleanup(func() { must.NoError(t, os.RemoveAll(folder)) })
+
+	r := &rival{director: d, t: t, folder: folder, listeners: map[string]net.Listener{}, events: map[int]map[string][]string{}}
 	for name, text := range scripts {
 		must.NoError(t, os.WriteFile(r.path(name), []byte("#!/bin/busybox sh\n"+text+"\n"), 0o755))
 	}
