@@ -188,7 +188,8 @@ func briefReturn(m *moment, key string) bool {
 // borrowedQuorum covers a quorum that keepalived gains with such a server, and then keeps by the hysteresis.
 func borrowedQuorum(m *moment, key string) bool {
 	onlyKeepalivedGains := m.keepalived.quorumEvents() == "UP" && m.drover.quorumEvents() == ""
-	return strings.Contains(key, " VS") && m.oldFile.has("FILE_CHECK") && m.revives() && onlyKeepalivedGains && m.withinHysteresis()
+	brieflyAdds := m.oldFile.has("FILE_CHECK") && m.revives()
+	return strings.Contains(key, " VS") && brieflyAdds && onlyKeepalivedGains && m.withinHysteresis()
 }
 
 // falseQuorumLoss covers a loss that keepalived reports in the middle of a reload. It judges the remaining servers by the old

@@ -13,9 +13,9 @@ import (
 // the same servers at the same moment has said so by then, or counts as gone.
 const peerSettleTime = 3 * time.Second
 
-// giveWay decides about the VIPs that this director can forward, but has no servers or no replies for. It returns those to announce as a
-// last resort, each with the reason, and updates the obstacles: it withdraws a VIP only if a peer is known to announce it.
-// unjoined is the reason that awaitSync has returned.
+// giveWay decides about the VIPs that this director can forward, but has no servers or no replies for. It returns
+// those to announce as a last resort, each with the reason, and updates the obstacles: it withdraws a VIP only if a
+// peer is known to announce it. unjoined is the reason that awaitSync has returned.
 func (p *Part) giveWay(obstacles map[netip.Addr]string, outages []status.Outage, unjoined string) map[netip.Addr]string {
 	lacking := make(map[netip.Addr]string, len(outages))
 	if unrouted := p.unrouted.Load(); unrouted != nil {

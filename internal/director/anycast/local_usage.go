@@ -10,10 +10,11 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// localUsage collects the evidence that no router uses the route to a local address, so that its connections get no replies.
+// localUsage collects the evidence that no router uses the route to a local address, so that its connections get no
+// replies.
 //
-// Failed traces are not enough, because the servers may have another way to the director. They count if a service's new
-// connections go unanswered too, or if the traces of its other local addresses arrive.
+// Failed traces are not enough, because the servers may have another way to the director. They count if a service's
+// new connections go unanswered too, or if the traces of its other local addresses arrive.
 type localUsage struct {
 	trails  map[offer]*trail // an offer's vip is the local address
 	replies map[lvs.ServiceKey]replies
@@ -53,7 +54,8 @@ func (u *localUsage) count(now time.Time, offers []offer, services []lvs.Service
 	u.trails, u.replies = trails, all
 }
 
-// due returns the offers to trace: when replies are missing, after a failure, and as a routine. The longest due come first.
+// due returns the offers to trace: when replies are missing, after a failure, and as a routine. The longest due come
+// first.
 func (u *localUsage) due(now time.Time) (due []offer) {
 	var missingSince time.Time // the latest
 	for _, r := range u.replies {
@@ -111,7 +113,8 @@ func fullNATFamilies(s *lvs.ServiceState) []lvs.Family {
 	return slices.Sorted(maps.Keys(families))
 }
 
-// localOffers returns the routes to the file's local addresses that routers were sent, unless a peer announces them too.
+// localOffers returns the routes to the file's local addresses that routers were sent, unless a peer announces them
+// too.
 func (p *Part) localOffers() (all []offer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -13,7 +13,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// A localWorld is a FULLNAT service whose servers have IPv4, and two routers. Its functions get the seconds since the start.
+// A localWorld is a FULLNAT service whose servers have IPv4, and two routers. Its functions get the seconds since the
+// start.
 type localWorld struct {
 	local            []netip.Addr
 	filters          func(o offer, second int) bool

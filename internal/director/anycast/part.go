@@ -55,7 +55,8 @@ type Options struct {
 	// CountOwned and EndOrphans are those of datapath.Table. They read the whole connection table.
 	CountOwned func(ours func(netip.Addr) bool) (map[netip.Addr]int, error)
 	EndOrphans func(orphaned func(netip.Addr) bool) error
-	// KeepLocal receives the local addresses that a reload has removed, and that are announced for their last connections.
+	// KeepLocal receives the local addresses that a reload has removed, and that are announced for their last
+	// connections.
 	KeepLocal func([]netip.Addr)
 
 	open func(bgp.Settings, func()) (session, error)

@@ -118,7 +118,8 @@ func (u *usage) note(now time.Time, o offer, r traced, s site) {
 	}
 }
 
-// note records a trace. One that vanishes proves nothing beside other directors: the router may have sent it to one of them.
+// note records a trace. One that vanishes proves nothing beside other directors: the router may have sent it to one of
+// them.
 func (t *trail) note(now time.Time, r traced, s site) {
 	var sign status.RouteSign
 	switch {

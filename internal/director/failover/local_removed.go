@@ -7,9 +7,9 @@ import (
 	"github.com/drover-lvs/drover/internal/net/announce"
 )
 
-// KeepLocal names the local addresses that connections still need, although the configuration no longer has them. They stay
-// on their interfaces, because servers on that network reply only while ARP or NDP is answered. Call it before the Set that
-// removes them.
+// KeepLocal names the local addresses that connections still need, although the configuration no longer has them. They
+// stay on their interfaces, because servers on that network reply only while ARP or NDP is answered. Call it before
+// the Set that removes them.
 func (r *Manager) KeepLocal(needed []netip.Addr) { r.placer.keep(needed) }
 
 func (m *localMover) keep(needed []netip.Addr) {

@@ -67,7 +67,9 @@ func TestDumps(t *testing.T) {
 			_ = os.Remove(path)
 			return strings.TrimSpace(volatile.ReplaceAllString(strings.ReplaceAll(string(text), `\/`, "/"), "…")) // JSON has both forms
 		}
-		json, stats, data = read("keepalived.json", 36), read("keepalived.stats", unix.SIGUSR2), read("keepalived.data", unix.SIGUSR1)
+		json = read("keepalived.json", 36)
+		stats = read("keepalived.stats", unix.SIGUSR2)
+		data = read("keepalived.data", unix.SIGUSR1)
 
 		const statsClear = 63
 		stats += read("keepalived.stats", statsClear)
