@@ -11,9 +11,8 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// shortestFirstBuffer is the least that a test run accepts. The program treats an empty first buffer, as mlx5 makes it, like
-// any other that lacks the outer headers.
-const shortestFirstBuffer = 14
+// emptyFirstBuffer is how mlx5 delivers every frame at a large MTU.
+const emptyFirstBuffer = 0
 
 // runSplit is runXDP on a kernel whose test runs can split a frame.
 func (r *rig) runSplit(frame []byte, firstBuffer int) (verdict uint32, out []byte) {
@@ -40,7 +39,7 @@ func TestHeadersBeyondFirstBuffer(t *testing.T) {
 				wrapped := w.wrap(t, out, in, ce, packet)
 				want := frame(t, in, inner(t, in, in.vip, ce, 100))
 
-				for first := shortestFirstBuffer; first < len(wrapped)-100; first++ {
+				for first := emptyFirstBuffer; first < len(wrapped)-100; first++ {
 					verdict, got := r.runSplit(wrapped, first)
 					name := fmt.Sprintf("%s, %s in %s, %d bytes in the first buffer", w.name, in.name, out.name, first)
 					check(t, name, uint32(xdpPass), verdict)
@@ -66,12 +65,12 @@ func TestGuardsBeyondFirstBuffer(t *testing.T) {
 	forVIP := tunnels[0].wrap(t, v4, v4, 0, inner(t, v4, v4.vip, 0, 100))
 	forServer := tunnels[0].wrap(t, v4, v4, 0, inner(t, v4, v4.server, 0, 100))
 
-	verdict, out := r.runSplit(forServer, shortestFirstBuffer)
+	verdict, out := r.runSplit(forServer, emptyFirstBuffer)
 	check(t, "verdict without a VIP", uint32(xdpPass), verdict)
 	check(t, "frame without a VIP", forServer, out)
 
 	r.set(Config{VIPs: []netip.Addr{v4.vip}, Sources: []netip.Addr{v4.client}})
-	verdict, _ = r.runSplit(forVIP, shortestFirstBuffer)
+	verdict, _ = r.runSplit(forVIP, emptyFirstBuffer)
 	check(t, "verdict on another sender", uint32(xdpDrop), verdict)
 
 	// A driver may also pass a frame without showing it to XDP.
@@ -86,8 +85,8 @@ func TestFragmentsBeyondFirstBuffer(t *testing.T) {
 	packet := inner(t, v4, v4.vip, 0, 1000)
 	all := fragments(tunnels[0].wrap(t, v4, v4, 0, packet), 1, 400)
 
-	r.runSplit(all[0], shortestFirstBuffer)
-	_, out := r.runSplit(all[1], shortestFirstBuffer)
+	r.runSplit(all[0], emptyFirstBuffer)
+	_, out := r.runSplit(all[1], emptyFirstBuffer)
 	check(t, "frame", frame(t, v4, packet), out)
 	check(t, "counters", map[string]uint64{"hold reassembly": 1, "decap ipip": 1}, r.counted())
 }
