@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # image.sh KERNEL IMAGE [FILE...] -- SCRIPT [ARG...]: write the file system that the virtual machine starts from, with
-# the kernel's modules for networks, a few programs of this host, the FILEs and the SCRIPT.
+# the kernel's modules for networks, a few programs of this host, the FILEs and the SCRIPT. For another CPU, PROGRAMS
+# in the environment names a folder of debian.sh, which replaces the host's programs.
 set -euo pipefail
 export LC_ALL=C
 kernel=$1 image=$2
@@ -25,20 +26,26 @@ put() { # put FILE: this host's, with the libraries or the interpreter that it n
 }
 
 modules=$(echo "$kernel"/lib/modules/*)
+drivers=(kernel/drivers/net/{ethernet/intel/{igb,e1000e},vmxnet3} kernel/drivers/{dca,i2c/algos})
 for part in modules.{builtin,dep,alias,symbols} kernel/{net,fs/9p,fs/netfs,fs/fscache,lib,crypto,drivers/virtio,drivers/char} \
   kernel/arch/x86/crypto kernel/drivers/net/{bonding,ipvlan,wireguard,ethernet/intel/e1000} kernel/drivers/net/{veth,dummy,macvlan,ifb,tun,vrf,virtio_net,net_failover}.ko{,.xz} \
-  kernel/net/core/failover.ko; do
+  kernel/net/core/failover.ko "${drivers[@]}"; do
   [ ! -e "$modules/$part" ] || (cd "${kernel}" && cp -a --parents "lib/modules/${modules##*/}/$part" "$root")
 done
 
 # The programs of busybox come after those of the host: its ip is not iproute2's.
-for program in ipvsadm ipvsadm-save ipvsadm-restore ip ss tc bridge dash bash; do put "$(command -v "$program")"; done
-cp "$(command -v busybox)" "$root/bin/busybox"
+if [ -z "${PROGRAMS:-}" ]; then
+  for program in ipvsadm ipvsadm-save ipvsadm-restore ip ss tc bridge dash bash; do put "$(command -v "$program")"; done
+  cp "$(command -v busybox)" "$root/bin/busybox"
+  ln -sf "$(command -v dash)" "$root/bin/sh"
+else
+  cp -a "$PROGRAMS"/{bin,sbin,lib} "$root/"
+  cp -a "$PROGRAMS"/usr/{bin,lib} "$root/usr/"
+fi
 busybox --list | while read -r program; do
-  [ -e "$root/bin/$program" ] || [ -e "$root/sbin/$program" ] || [ -e "$root/usr/bin/$program" ] || [ -e "$root/usr/sbin/$program" ] ||
-    ln -s /bin/busybox "$root/bin/$program"
+  [ -L "$root/bin/$program" ] || [ -e "$root/bin/$program" ] || [ -e "$root/sbin/$program" ] ||
+    [ -e "$root/usr/bin/$program" ] || [ -e "$root/usr/sbin/$program" ] || ln -s /bin/busybox "$root/bin/$program"
 done
-ln -sf "$(command -v dash)" "$root/bin/sh"
 ln -s /bin/busybox "$root/sbin/modprobe" # the kernel calls it by this name
 cp -L /etc/services /etc/protocols "$root/etc/" 2>/dev/null || true
 echo 'root:x:0:0:root:/root:/bin/sh' >"$root/etc/passwd"

@@ -7,12 +7,16 @@
 #   --share-ro DIR    the same, read-only
 #   --with FILE       have a program of this host there too, at the same path, with its libraries; repeatable
 #   --cable MODEL     two network cards, virtio or e1000, joined to each other and to nothing else; repeatable
+#   --card MODEL      a card with offloads, igb, vmxnet3, e1000e or virtio, and a cable that the script can pull: see
+#                     cards.sh; repeatable; needs root
 #   --kernel VERSION  6.1, Debian 11's 5.10, or 6.12
+#   --arch ARCH       amd64, or arm64, whose only programs are busybox, iproute2 and curl
 #   --mem MB          its memory (1024)
 #   --timeout SECONDS end it then (600)
 #
 # QEMU emulates the machine, so it needs neither KVM nor root. The kernel is Debian's package, which is fetched once
-# (70 MB). What SCRIPT prints comes on standard output; its exit status is the exit status.
+# (70 MB), and so is Debian 13's QEMU 10 for --card and arm64.
+# What SCRIPT prints comes on standard output; its exit status is the exit status.
 # 124: it took too long. 125: the machine ended without a status. 126: something is missing, or wrong usage.
 set -euo pipefail
 export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
@@ -25,7 +29,7 @@ fail() { # fail STATUS TEXT...
   exit "$status"
 }
 
-cards=() cables=0
+devices=() cables=0
 cable() { # cable MODEL: the cards' addresses are 02:d0:00:MODEL:CABLE:END. They appear when their driver is loaded.
   local device model end
   case $1 in
@@ -35,12 +39,12 @@ cable() { # cable MODEL: the cards' addresses are 02:d0:00:MODEL:CABLE:END. They
   esac
   cables=$((cables + 1))
   for end in 1 2; do
-    cards+=(-netdev "hubport,id=end$cables-$end,hubid=$cables"
+    devices+=(-netdev "hubport,id=end$cables-$end,hubid=$cables"
       -device "$device,netdev=end$cables-$end,romfile=,mac=$(printf '02:d0:00:%02x:%02x:%02x' "$model" "$cables" "$end")")
   done
 }
 
-version=6.1 share='' read_only='' memory=1024 timeout=600 with=()
+version=6.1 arch=amd64 share='' read_only='' memory=1024 timeout=600 with=() cards=()
 while [[ ${1:-} == --* ]]; do
   [ $# -ge 2 ] || fail 126 "$1: want a value"
   case $1 in
@@ -48,7 +52,9 @@ while [[ ${1:-} == --* ]]; do
     --share-ro) share=$2 read_only=,readonly=on ;;
     --with) with+=("$2") ;;
     --cable) cable "$2" ;;
+    --card) cards+=("$2") ;;
     --kernel) version=$2 ;;
+    --arch) arch=$2 ;;
     --mem) memory=$2 ;;
     --timeout) timeout=$2 ;;
     *) fail 126 "unknown option $1" ;;
@@ -60,28 +66,53 @@ done
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-kernel=$("$here/kernel.sh" "$version") || exit 126
-"$here/image.sh" "$kernel" "$work/image" "${with[@]}" -- "$@" || exit 126
 
-# With a thread for each CPU, QEMU 7.2 can run stale code after the kernel has patched itself, and Linux 6.12 panics.
-# The older kernels keep their threads, because their long tests need both cores.
-threads=multi
-[ "$version" != 6.12 ] || threads=single
+use_qemu10() { # use_qemu10 PACKAGE PROGRAM: Debian 13's QEMU runs with its own libraries and firmware
+  local folder libraries
+  folder=$("$here/debian.sh" trixie amd64 "$1") || exit 126
+  libraries=$folder/usr/lib/x86_64-linux-gnu
+  qemu=(env "QEMU_MODULE_DIR=$libraries/qemu" "$libraries/ld-linux-x86-64.so.2" --library-path "$libraries"
+    "$folder/usr/bin/$2" -L "$folder/usr/share/qemu" -L "$folder/usr/share/seabios")
+}
+
 # QEMU's emulation of AVX computes wrong results in Debian 12: Nehalem has none.
+board=(-machine "pc,usb=off,vmport=off" -cpu Nehalem) console=ttyS0 threads=multi programs=''
+if [ "$arch" = arm64 ]; then
+  [ $((${#with[@]} + ${#cards[@]})) = 0 ] || fail 126 "--with and --card: want --arch amd64"
+  use_qemu10 qemu-system-arm qemu-system-aarch64
+  programs=$("$here/debian.sh" bookworm arm64 busybox-static iproute2 curl) || exit 126
+  board=(-machine virt -cpu neoverse-n1) console=ttyAMA0
+elif [ "$arch" != amd64 ]; then
+  fail 126 "--arch $arch: want amd64 or arm64"
+elif [ ${#cards[@]} != 0 ]; then
+  [ "$(id -u)" = 0 ] || fail 126 "--card: want root, to make tap devices"
+  use_qemu10 qemu-system-x86 qemu-system-x86_64
+  qemu=(unshare --net "$here/cards.sh" "$work" "${cards[@]}" -- "${qemu[@]}")
+  board=(-machine "q35,usb=off,vmport=off,sata=off" -cpu Nehalem)
+else
+  qemu=(qemu-system-x86_64)
+  # With a thread for each CPU, QEMU 7.2 can run stale code after the kernel has patched itself, and Linux 6.12 panics.
+  # The older kernels keep their threads, because their long tests need both cores.
+  [ "$version" != 6.12 ] || threads=single
+fi
+
+kernel=$("$here/kernel.sh" "$version" "$arch") || exit 126
+PROGRAMS=$programs "$here/image.sh" "$kernel" "$work/image" "${with[@]}" -- "$@" || exit 126
+
 # On a busy host, the self-tests of the kernel's cryptography can hang the boot.
-machine=(-nodefaults -no-user-config -no-reboot -display none -machine "pc,usb=off,vmport=off" -accel "tcg,thread=$threads" -cpu Nehalem
+machine=(-nodefaults -no-user-config -no-reboot -display none "${board[@]}" -accel "tcg,thread=$threads"
   -smp 2 -m "$memory" -kernel "$(echo "$kernel"/boot/vmlinuz-*)" -initrd "$work/image"
-  -append "console=ttyS0,115200 quiet loglevel=3 panic=-1 mitigations=off nokaslr no_timer_check cryptomgr.notests tsc=reliable random.trust_cpu=on rdinit=/init"
+  -append "console=$console,115200 quiet loglevel=3 panic=-1 mitigations=off nokaslr no_timer_check cryptomgr.notests tsc=reliable random.trust_cpu=on rdinit=/init"
   -serial "file:$work/console" -device "virtio-serial-pci,max_ports=4"
   -chardev "file,id=out,path=$work/out" -device "virtserialport,chardev=out,name=out"
-  -chardev "file,id=status,path=$work/status" -device "virtserialport,chardev=status,name=status" "${cards[@]}")
+  -chardev "file,id=status,path=$work/status" -device "virtserialport,chardev=status,name=status" "${devices[@]}")
 [ -z "$share" ] || machine+=(-virtfs "local,path=$(cd "$share" && pwd),mount_tag=host,security_model=none,multidevs=remap$read_only")
 
 mkfifo "$work/out"
 cat "$work/out" &
 ended=0
 # Without --foreground, QEMU gets a process group of its own and survives an interrupt.
-timeout --foreground --kill-after=5 "$timeout" qemu-system-x86_64 "${machine[@]}" </dev/null 2>"$work/errors" || ended=$?
+timeout --foreground --kill-after=5 "$timeout" "${qemu[@]}" "${machine[@]}" </dev/null 2>"$work/errors" || ended=$?
 (exec 8<>"$work/out") # cat ends also where QEMU never opened it
 wait
 status=$(tr -dc 0-9 2>/dev/null <"$work/status" || true)
