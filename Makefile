@@ -44,6 +44,8 @@ needs_generate := clang-$(llvm)=clang-$(llvm) llvm-strip-$(llvm)=llvm-$(llvm) \
 	/usr/include/linux/bpf.h=linux-libc-dev
 needs_kernel := qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod \
 	ipvsadm=ipvsadm ip=iproute2 curl=curl stdbuf=coreutils ethtool=ethtool nft=nftables keepalived=keepalived
+needs_cards := busybox-static cpio=cpio depmod=kmod ipvsadm=ipvsadm ip=iproute2 ethtool=ethtool unshare=util-linux
+needs_arm64 := busybox-static cpio=cpio depmod=kmod
 needs_snmp := $(needs_kernel) snmpd=snmpd snmptrapd=snmptrapd snmpbulkwalk=snmp
 needs_test-fleet := ip=iproute2 curl=curl nginx=nginx bird=bird2 /usr/lib/frr/bgpd=frr /usr/share/java/zookeeper.jar=libzookeeper-java \
 	libcurator-discovery-java javac=default-jdk-headless node=nodejs npm=npm openssl=openssl \

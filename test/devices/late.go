@@ -23,7 +23,7 @@ func (s *Site) CheckLateDevice(t *testing.T, in, out Kind) {
 	client, server := s.udpSockets(t, v)
 	for deadline := time.Now().Add(waitTimeout); ; { // until the link is up, and its neighbour known
 		must.NoError(t, server.SetDeadline(time.Now().Add(time.Second)))
-		if err := echo(client, server, 10, 1); err == nil {
+		if err := Echo(client, server, 10, 1); err == nil {
 			break
 		} else if time.Now().After(deadline) {
 			t.Fatal(err)
@@ -32,7 +32,7 @@ func (s *Site) CheckLateDevice(t *testing.T, in, out Kind) {
 	before, deadline := s.forwarded(t), time.Now().Add(waitTimeout)
 	must.NoError(t, errors.Join(client.SetDeadline(deadline), server.SetDeadline(deadline)))
 	for range datagrams {
-		must.NoError(t, echo(client, server, 10, 1))
+		must.NoError(t, Echo(client, server, 10, 1))
 	}
 	if n := s.forwarded(t) - before; n != datagrams {
 		t.Errorf("%d datagrams arrived, and %d are counted as forwarded", datagrams, n)

@@ -17,12 +17,19 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// wrongSums returns how many packets of IP, ICMP, TCP and UDP a host has dropped for their checksum.
-func (h Host) wrongSums(t *testing.T) (total int) {
+func (h Host) wrongSums(t *testing.T) int {
 	t.Helper()
+	return in(t, h, WrongSums)
+}
+
+// WrongSums returns how many packets of IP, ICMP, TCP and UDP the thread's namespace has dropped for their checksum.
+func WrongSums() (total int, err error) {
 	const counter = "InCsumErrors"
 	for _, file := range []string{"snmp", "snmp6", "netstat"} {
-		text := in(t, h, func() ([]byte, error) { return os.ReadFile("/proc/thread-self/net/" + file) })
+		text, err := os.ReadFile("/proc/thread-self/net/" + file)
+		if err != nil {
+			return 0, err
+		}
 		lines := strings.Split(string(text), "\n")
 		for i, line := range lines {
 			if !strings.Contains(line, counter) {
@@ -34,11 +41,13 @@ func (h Host) wrongSums(t *testing.T) (total int) {
 				value = strings.Fields(lines[i+1])[column]
 			}
 			n, err := strconv.Atoi(value)
-			must.NoError(t, err)
+			if err != nil {
+				return 0, err
+			}
 			total += n
 		}
 	}
-	return total
+	return total, nil
 }
 
 // checkWrongSum tests the test: between virtual devices it is easy to build a path on which nobody checks a sum.

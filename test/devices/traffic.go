@@ -42,15 +42,16 @@ func (s *Site) checkTCP(t *testing.T, v service) {
 	server, err := listener.Accept()
 	must.NoError(t, err)
 	defer server.Close()
-	if err := transfer(client, server, payload()[:v.bytes]); err != nil {
+	if err := Transfer(client, server, payload()[:v.bytes]); err != nil {
 		t.Fatalf("upload: %v", err)
 	}
-	if err := transfer(server, client, payload()[:v.bytes]); err != nil {
+	if err := Transfer(server, client, payload()[:v.bytes]); err != nil {
 		t.Fatalf("download: %v", err)
 	}
 }
 
-func transfer(from, to net.Conn, data []byte) error {
+// Transfer sends data from one end of a connection to the other, and compares it. Its length is a multiple of 256 KiB.
+func Transfer(from, to net.Conn, data []byte) error {
 	deadline := time.Now().Add(waitTimeout)
 	if err := errors.Join(from.SetDeadline(deadline), to.SetDeadline(deadline)); err != nil {
 		return err
@@ -86,7 +87,7 @@ func (s *Site) checkUDP(t *testing.T, v service) {
 			setOption(t, client, unix.SOL_UDP, unix.UDP_SEGMENT, row.size)
 		}
 		// EIO: older kernels take no GSO datagrams for a card that makes no checksums.
-		if err := echo(client, server, row.size, row.count); err != nil && !errors.Is(err, unix.EIO) {
+		if err := Echo(client, server, row.size, row.count); err != nil && !errors.Is(err, unix.EIO) {
 			t.Fatalf("UDP, %s: %v", row.name, err)
 		}
 	}
@@ -103,8 +104,8 @@ func (s *Site) udpSockets(t *testing.T, v service) (client, server *net.UDPConn)
 	return client, server
 }
 
-// echo sends datagrams by one write, and has the server send each of them back.
-func echo(client, server *net.UDPConn, size, count int) error {
+// Echo sends datagrams by one write, and has the server send each of them back.
+func Echo(client, server *net.UDPConn, size, count int) error {
 	want, got := payload()[:size], make([]byte, size+1)
 	if _, err := client.Write(bytes.Repeat(want, count)); err != nil {
 		return err

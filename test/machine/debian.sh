@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# debian.sh SUITE ARCH PACKAGE...: print a folder that holds packages of any Debian release, unpacked, with all that they
-# need. A linux-image-* package brings only its kernel. They are fetched once, and the host's apt state stays as it is.
+# debian.sh SUITE ARCH PACKAGE...: print a folder that holds packages of any Debian release, unpacked, with all that
+# they need. A linux-image-* package brings only its kernel. They are fetched once; the host's apt state is untouched.
 set -euo pipefail
 export LC_ALL=C PATH="$PATH:/usr/sbin:/sbin"
 

@@ -8,7 +8,7 @@ import (
 )
 
 // plan lists everything that runs. TestEveryTestRuns fails if a test of the tree is not in it.
-var plan = slices.Concat(always, directorSlices, peerSlices, dataSlices, siteSlices, otherSlices, fuzzSlices)
+var plan = slices.Concat(always, directorSlices, cardSlices, peerSlices, dataSlices, siteSlices, otherSlices, fuzzSlices)
 
 // releasedTests take over what an older version has stored or loaded.
 const releasedTests = "^TestSlow(Released|Older|RollingUpgrade)"
@@ -59,7 +59,7 @@ var always = []slice{
 		quick+"./test/system",
 		"go test -short -skip=^Test(Slow|Soak|MySQL) -p=1 ./test/mariadb ./test/backup ./test/files",
 		quick+"-p=4 ./internal/datapath ./test/api/... ./cmd/... ./internal/... "+ // the longest first
-			"./test/bench/... ./test/cluster ./test/convert ./test/kernel ./test/oldkernel ./test/suite ./test/twin ./test/verdict",
+			"./test/bench/... ./test/cards ./test/cluster ./test/convert ./test/kernel ./test/oldkernel ./test/suite ./test/twin ./test/verdict",
 	)},
 	// Milliseconds decide these, so nothing runs beside them.
 	{name: "takeovers", tier: everyday, timeout: 45 * time.Minute, commands: run(quick + "-parallel=8 ./test/system/failover")},

@@ -1,0 +1,118 @@
+//go:build kernel61
+
+package cards
+
+import (
+	"cmp"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"net"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/must"
+)
+
+// checkHooks compares the model with the way that packets take, and with what status says.
+func (drover) checkHooks(s *site, want Hooks) {
+	err := retry(func() error { // after a link's reset, XDP may pause its sending
+		got, err := s.observePath()
+		if err == nil && got != s.layout.Path(want) {
+			return fmt.Errorf("packets take the path %+v, want %+v", got, s.layout.Path(want))
+		}
+		return err
+	})
+	if err != nil {
+		s.Error(err)
+	}
+
+	if got := s.reportedHooks(); got != want {
+		s.Errorf("status has the hooks %+v, want %+v", got, want)
+	}
+}
+
+func (s *site) reportedHooks() (hooks Hooks) {
+	var status struct {
+		Interfaces []struct {
+			Name          string
+			Hook          Hook
+			EffectiveHook Hook `json:"effective_hook"` // since 0.5.0
+		}
+	}
+	must.NoError(s.T, json.Unmarshal([]byte(s.run(s.director, "drover datapath status --json")), &status))
+
+	for _, i := range status.Interfaces {
+		if i.Name == s.front {
+			hooks.Front = cmp.Or(i.EffectiveHook, i.Hook)
+		}
+		if i.Name == s.back {
+			hooks.Back = cmp.Or(i.EffectiveHook, i.Hook)
+		}
+	}
+	return hooks
+}
+
+// The datagrams of observePath. No other frame is that long meanwhile.
+const (
+	probes    = 10
+	probeSize = 1000
+)
+
+// observePath finds the hooks without asking Drover. A packet socket gets a frame after XDP and before TC, and never
+// one that XDP sends. A frame that XDP has balanced and hands to TC no longer has the client's MAC.
+func (s *site) observePath() (Path, error) {
+	received, sent := s.capture(s.front), s.capture(s.back)
+	defer unix.Close(received)
+	defer unix.Close(sent)
+
+	if err := s.echo(slices.Repeat([]int{probeSize}, probes)...); err != nil {
+		return Path{}, err
+	}
+
+	const destination, source = 0, 6 // offsets in a frame
+	return Path{
+		In:  hookOf(countProbes(received, source, s.link("client", "eth0").Attrs().HardwareAddr)),
+		Out: hookOf(countProbes(sent, destination, s.link("server", "eth0").Attrs().HardwareAddr)),
+	}, nil
+}
+
+// hookOf returns the hook that explains how many probes a packet socket has got.
+func hookOf(captured int) Hook {
+	switch captured {
+	case 0:
+		return XDP
+	case probes:
+		return TC
+	default:
+		return Hook(fmt.Sprintf("%d of %d at TC", captured, probes))
+	}
+}
+
+// capture opens a packet socket on one of the director's interfaces.
+func (s *site) capture(device string) (socket int) {
+	all := binary.NativeEndian.Uint16(binary.BigEndian.AppendUint16(nil, unix.ETH_P_ALL))
+	index := s.link(s.director, device).Attrs().Index
+
+	socket = in(s.network, s.director, func() (int, error) {
+		return unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
+	})
+	must.NoError(s.T, unix.SetsockoptInt(socket, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, 4<<20))
+	must.NoError(s.T, unix.Bind(socket, &unix.SockaddrLinklayer{Protocol: all, Ifindex: index}))
+	return socket
+}
+
+// countProbes reads a packet socket empty, and counts the probes that have a MAC at an offset.
+func countProbes(socket, offset int, mac net.HardwareAddr) (count int) {
+	frame := make([]byte, probeSize)
+	for {
+		length, err := unix.Read(socket, frame)
+		if err != nil {
+			return count
+		}
+		if length == probeSize && slices.Equal(frame[offset:offset+len(mac)], mac) {
+			count++
+		}
+	}
+}

@@ -1,0 +1,59 @@
+package cards
+
+// A Hook is "xdp" or "tc". The model shares no code with the data path, so that it can disagree.
+type Hook string
+
+// The hooks.
+const (
+	XDP Hook = "xdp"
+	TC  Hook = "tc"
+)
+
+// Hooks are those of the director's interfaces towards the client and towards the server, which may be the same.
+type Hooks struct{ Front, Back Hook }
+
+// HooksAtLoad returns the hooks that the layout should get.
+func (l Layout) HooksAtLoad() Hooks { return l.hooksAt(l.MTU) }
+
+// HooksAfterEvent returns the hooks that it should have in the end. A larger MTU can cost an interface its XDP.
+// A smaller one doesn't bring XDP, because attaching it would reset the link.
+func (l Layout) HooksAfterEvent() Hooks { return l.hooksAt(max(l.MTU, l.FinalMTU())) }
+
+func (l Layout) hooksAt(mtu int) Hooks {
+	front := l.hookOf(l.Card, mtu)
+	if l.VLANs || l.Bridge {
+		front = TC
+	}
+
+	if l.Back == "" {
+		return Hooks{Front: front, Back: front}
+	}
+	return Hooks{Front: front, Back: l.hookOf(l.Back, mtu)}
+}
+
+// hookOf returns the hook of a card, or of a bond of such cards.
+func (l Layout) hookOf(card Card, mtu int) Hook {
+	hasXDP := card == IGB || card == Virtio // Drover doesn't trust that of vmxnet3
+	takesJumbo := card == Virtio && l.Kernel != "6.1"
+
+	if hasXDP && (mtu == Standard || takesJumbo) {
+		return XDP
+	}
+	return TC
+}
+
+// A Path says which hook takes a client's packets, and which one sends them to the server.
+type Path struct{ In, Out Hook }
+
+// Path returns the path of a packet, given the layout's hooks. XDP sends only by a card that runs XDP itself, or whose
+// driver tells the kernel that it takes such frames anyway.
+func (l Layout) Path(h Hooks) Path {
+	switch {
+	case h.Front == TC:
+		return Path{In: TC, Out: TC}
+	case l.Back == VMXNet3 && l.Kernel != "6.1":
+		return Path{In: XDP, Out: XDP}
+	default:
+		return Path{In: XDP, Out: h.Back}
+	}
+}
