@@ -23,19 +23,28 @@ import (
 func TestSlowReleased010(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	takeOver(t, release.Program(t, release.V010))
+
+	old := release.Program(t, release.V010)
+	c := takeOver(t, old)
+	refusesLargeService(t, c, old)
 }
 
 func TestSlowReleased020(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	takeOver(t, release.Program(t, release.V020))
+
+	old := release.Program(t, release.V020)
+	c := takeOver(t, old)
+	refusesLargeService(t, c, old)
 }
 
 func TestSlowReleased030(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	takeOver(t, release.Program(t, release.V030))
+
+	old := release.Program(t, release.V030)
+	c := takeOver(t, old)
+	refusesLargeService(t, c, old)
 }
 
 func TestSlowReleased040(t *testing.T) {
@@ -83,7 +92,10 @@ func TestSlowReleasedUnderTraffic(t *testing.T) {
 	}
 }
 
-func takeOver(t *testing.T, old string) {
+// large is the service that takeOver adds by hand.
+const large = "-t 192.0.2.100:8080"
+
+func takeOver(t *testing.T, old string) *cluster {
 	cfg := lab.Config{Mode: lab.DR, Family: lab.V4, Tuned: true}
 	c := newCluster(t, cfg)
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
@@ -110,9 +122,8 @@ func takeOver(t *testing.T, old string) {
 	has("-r 192.0.2.12:80 -g -w 0")
 	saved := c.run(lab.Director, old+" save")
 	c.end(first)
-	const large = "-t 192.0.2.100:8080"
 	if out, err := c.try(lab.Director, "ipvsadm -a "+large+" -r 192.0.2.13"); err == nil || !strings.Contains(err.Error(), "another version") {
-		t.Errorf("this version adds a server under the release's programs, which know 1,024 at most: %v\n%s", err, out)
+		t.Errorf("this version adds a server under the release's programs: %v\n%s", err, out)
 	}
 
 	c.direct(file)
@@ -129,6 +140,12 @@ func takeOver(t *testing.T, old string) {
 	c.run(lab.Director, "drover acl flush")
 	c.run(lab.Director, "drover restore "+text)
 	check(t, "what was saved as text", commandsOf(saved), commandsOf(c.run(lab.Director, "drover save")))
+	return c
+}
+
+// refusesLargeService checks that a release before 0.4.0 stays away from a service that is too large for it.
+func refusesLargeService(t *testing.T, c *cluster, old string) {
+	text := filepath.Join(t.TempDir(), "rules")
 
 	var rules strings.Builder
 	for n := range 1024 {
