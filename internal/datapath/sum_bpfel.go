@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x5ea7529f
+	directorCRC = 0xfae51c0c
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xb99dc38bac2b98c2
+	directorSum = 0x592e767bf1fc6af6
 )

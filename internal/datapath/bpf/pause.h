@@ -97,7 +97,7 @@ __noinline int pause_device(__u32 row)
 	if (card && !is_within(STALL_MEMORY, READ(card->stalled), now))
 		WRITE(card->stalled, 0);
 	if (paused || (card && READ(card->stalled)))
-		WRITE(t->ongoing, 1);
+		WRITE_RELEASE(t->ongoing, 1); /* the timer that clears it must see the pause */
 	return 0;
 }
 
