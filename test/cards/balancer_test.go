@@ -63,6 +63,12 @@ func (s *site) interfaceFlags() string { return "--interface " + s.front + " --i
 // reconfigure follows the guide if a driver refuses a change under XDP, as igb does jumbo frames and virtio queues.
 func (drover) reconfigure(s *site, device string, change func() error) error {
 	refusal := change()
+
+	// Only a process can move a hook: a director, or else the next ipvsadm command.
+	if s.layout.HooksAfterEvent() != s.layout.HooksAtLoad() {
+		s.run(s.director, "drover ipvsadm -Ln")
+	}
+
 	if refusal == nil {
 		return nil
 	}
@@ -74,6 +80,9 @@ func (drover) reconfigure(s *site, device string, change func() error) error {
 	}
 
 	s.run(s.director, "drover datapath load --hook auto --interface "+device)
+
+	// The packets that waited in virtio's ring when XDP came had unfinished checksums.
+	s.excusedSums = s.wrongSums()
 	return nil
 }
 

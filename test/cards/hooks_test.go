@@ -19,8 +19,8 @@ import (
 func (drover) checkHooks(s *site, want Hooks) {
 	err := retry(func() error { // after a link's reset, XDP may pause its sending
 		got, err := s.observePath()
-		if err == nil && got != s.layout.Path(want) {
-			return fmt.Errorf("packets take the path %+v, want %+v", got, s.layout.Path(want))
+		if err == nil && got != want.Path() {
+			return fmt.Errorf("packets take the path %+v, want %+v", got, want.Path())
 		}
 		return err
 	})

@@ -57,7 +57,7 @@ func TestDrawCovers(t *testing.T) {
 		note("family", l.Card, l.Family)
 		note("event", l.Card, l.Event)
 		note("back", l.Back)
-		note("path", l.Kernel, l.Path(l.HooksAtLoad()))
+		note("path", l.Kernel, l.HooksAtLoad().Path())
 	}
 
 	got := map[string]int{}

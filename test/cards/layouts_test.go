@@ -38,8 +38,8 @@ func TestLayouts(t *testing.T) {
 			continue
 		}
 
-		ran++
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			ran++
 			t.Log(l)
 			t.Cleanup(func() {
 				if t.Failed() {
@@ -78,7 +78,7 @@ func judge(t *testing.T, l Layout, alwaysAsk bool) (judged bool) {
 	})
 
 	if theirs.err != nil {
-		t.Logf("ip_vs: %v", theirs.err)
+		t.Logf("ip_vs fails: %v\nDrover's error: %v", theirs.err, ours.err)
 	}
 	if ours.err != nil && ours.passed < theirs.passed {
 		t.Errorf("Drover fails where ip_vs delivers: %v", ours.err)
@@ -112,11 +112,12 @@ func play(s *site, b balancer) (r result) {
 		{"TCP", s.checkTCP},
 		{"UDP", s.checkUDP},
 		{"hooks", hooksAre(s.layout.HooksAtLoad())},
+		{"checksums", s.checkSums},
 		{string(s.layout.Event), func() error { return s.underTraffic(func() error { return s.playEvent(b) }) }},
 		{"TCP afterwards", s.checkTCP},
 		{"UDP afterwards", s.checkUDP},
 		{"hooks afterwards", hooksAre(s.layout.HooksAfterEvent())},
-		{"checksums", s.checkSums},
+		{"checksums afterwards", s.checkSums},
 	}
 
 	var times []string

@@ -45,15 +45,10 @@ func (l Layout) hookOf(card Card, mtu int) Hook {
 // A Path says which hook takes a client's packets, and which one sends them to the server.
 type Path struct{ In, Out Hook }
 
-// Path returns the path of a packet, given the layout's hooks. XDP sends only by a card that runs XDP itself, or whose
-// driver tells the kernel that it takes such frames anyway.
-func (l Layout) Path(h Hooks) Path {
-	switch {
-	case h.Front == TC:
-		return Path{In: TC, Out: TC}
-	case l.Back == VMXNet3 && l.Kernel != "6.1":
-		return Path{In: XDP, Out: XDP}
-	default:
+// Path returns the path of a packet. Of these cards, XDP sends only by those that run XDP themselves.
+func (h Hooks) Path() Path {
+	if h.Front == XDP {
 		return Path{In: XDP, Out: h.Back}
 	}
+	return Path{In: TC, Out: TC}
 }

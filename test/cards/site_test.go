@@ -49,6 +49,7 @@ type site struct {
 	devices     []string // the director's, each before those that are stacked on it; without the ports of a bond
 	front, back string   // those with the addresses
 	pulled      cable
+	excusedSums int // wrong checksums that are not the balancer's fault
 }
 
 // sites counts the sites of this boot. Each has names and a port of its own, because a director remembers both.

@@ -156,10 +156,13 @@ func (s *site) echo(sizes ...int) error {
 
 // checkSums looks for wrong checksums, which TCP and checkUDP hide by sending again.
 func (s *site) checkSums() error {
-	for _, node := range []string{"client", "server"} {
-		if wrong := in(s.network, node, devices.WrongSums); wrong > 0 {
-			return fmt.Errorf("the %s got %d packets with a wrong checksum", node, wrong)
-		}
+	wrong := s.wrongSums() - s.excusedSums
+	if wrong > 0 {
+		return fmt.Errorf("%d packets arrived with a wrong checksum", wrong)
 	}
 	return nil
+}
+
+func (s *site) wrongSums() int {
+	return in(s.network, "client", devices.WrongSums) + in(s.network, "server", devices.WrongSums)
 }
