@@ -86,6 +86,7 @@ func TestECN(t *testing.T) {
 func TestLeftAlone(t *testing.T) {
 	gue, greSum := tunnels[2], tunnels[5]
 	other := family{"v4", v4.vip, addr("198.51.100.12"), v4.director, v4.client}
+	toVIP := family{"v4", v4.vip, v4.vip, v4.client, v4.client}
 	for _, row := range []struct {
 		name, counter string
 		frame         func(t *testing.T) []byte
@@ -104,6 +105,25 @@ func TestLeftAlone(t *testing.T) {
 		}},
 		{"another server's", "pass not_ours", func(t *testing.T) []byte {
 			return gue.wrap(t, other, v4, 0, inner(t, v4, v4.vip, 0, 10))
+		}},
+		{"another server's IPIP", "pass not_ours", func(t *testing.T) []byte {
+			return tunnels[0].wrap(t, other, v4, 0, inner(t, v4, v4.vip, 0, 10))
+		}},
+		{"another server's first fragment", "pass not_ours", func(t *testing.T) []byte {
+			return edit(gue.wrap(t, other, v4, 0, inner(t, v4, v4.vip, 0, 10)), 20, 0x20)
+		}},
+		{"UDP for a VIP", "pass other", func(t *testing.T) []byte {
+			return edit(gue.wrap(t, toVIP, v4, 0, inner(t, v4, v4.vip, 0, 10)), 36, 1)
+		}},
+		{"a later fragment for a VIP", "pass other", func(t *testing.T) []byte {
+			return edit(gue.wrap(t, toVIP, v4, 0, inner(t, v4, v4.vip, 0, 10)), 21, 7)
+		}},
+		{"a fragment for a VIP of IPv6", "pass other", func(t *testing.T) []byte {
+			return edit(frame(t, v6, inner(t, v6, v6.vip, 0, 10)), 20, 44)
+		}},
+		{"two priority tags", "pass other", func(t *testing.T) []byte { // its sender is not checked, so it stays packed
+			f := tunnels[0].wrap(t, v4, v4, 0, inner(t, v4, v4.vip, 0, 10))
+			return slices.Insert(f, 12, 0x81, 0, 0, 0, 0x81, 0, 0, 0)
 		}},
 		{"no VIP inside", "pass not_vip", func(t *testing.T) []byte {
 			return gue.wrap(t, v4, v6, 0, inner(t, v6, v6.server, 0, 10))

@@ -63,6 +63,21 @@ static __always_inline enum outcome make_whole(const struct frame *f, struct tun
 	return o == OUTCOMES ? parse_outer(f, t) : o;
 }
 
+/* shows_tunnel tells a tunnel's packet from the other UDP and fragments that parse_outer lets through. */
+static __always_inline bool shows_tunnel(const struct frame *f, const struct tunnel *t, bool is_fragment)
+{
+	struct udphdr udp;
+	__u16 port;
+
+	if (t->protocol != IPPROTO_UDP)
+		return t->protocol != IPPROTO_FRAGMENT;
+	if ((is_fragment && !t->is_first) || !load(f, t->header, &udp, sizeof(udp)))
+		return false;
+
+	port = bpf_ntohs(udp.dest);
+	return bpf_map_lookup_elem(&gue_ports, &port);
+}
+
 /* parse_own parses the outer header. It returns OUTCOMES, or OUTCOME_PASS_FRAGMENT, if that is for this server. */
 static __always_inline enum outcome parse_own(const struct frame *f, struct tunnel *t)
 {
@@ -70,7 +85,9 @@ static __always_inline enum outcome parse_own(const struct frame *f, struct tunn
 
 	if (o != OUTCOMES && o != OUTCOME_PASS_FRAGMENT)
 		return o;
-	return bpf_map_lookup_elem(&own, &t->destination) ? o : OUTCOME_PASS_NOT_OURS;
+	if (bpf_map_lookup_elem(&own, &t->destination))
+		return o;
+	return shows_tunnel(f, t, o == OUTCOME_PASS_FRAGMENT) ? OUTCOME_PASS_NOT_OURS : OUTCOME_PASS_OTHER;
 }
 
 /* unpack turns an admitted frame into that of its inner packet. Nothing is changed before it. */
