@@ -37,8 +37,11 @@ type checkup struct {
 	report   *examine.Report
 	guessed  bool // no operator has said that these are VIPs, so nothing is repaired
 	recorded bool // the VIPs are those that the agent or "drover realserver" has set up
-	unpacks  bool // Drover's program takes packets out of tunnels
+	unpacks  bool // Drover's program is meant to take packets out of tunnels
 	refused  int  // how many ports lack a listener
+
+	program *realserver.Status // of Drover's tunnel program, if that is set up
+	attach  string             // the command that attaches it again
 }
 
 // Examine adds the role, findings and repairs of a real server to the report. It adds nothing if there is no sign that
@@ -90,9 +93,10 @@ func (c *checkup) readRecord() {
 	if saved.Tunnel == realserver.XDP || saved.Tunnel == realserver.Kernel {
 		c.Mode = cmp.Or(c.Mode, TUN)
 	}
-	if saved.Tunnel == realserver.XDP {
-		s, err := realserver.ReadStatus(path)
-		if c.unpacks = err != nil || s.Tunnel != realserver.None; err != nil {
+	if saved.Tunnel == realserver.XDP && len(saved.VIPs) > 0 {
+		c.attach = realserver.AttachCommand(saved.VIPs[0])
+		c.unpacks = true
+		if c.program, err = realserver.ReadStatus(path); err != nil {
 			c.report.Skip("Drover's tunnel program: "+err.Error(), "Drover 的隧道程序："+err.Error())
 		}
 	}

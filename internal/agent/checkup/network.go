@@ -18,6 +18,7 @@ import (
 // tunnel checks that something unpacks the director's packets, and that the reverse-path filter lets them in.
 func (c *checkup) tunnel() {
 	if c.unpacks {
+		c.tunnelProgram()
 		return
 	}
 	vips := c.addresses()
@@ -41,6 +42,25 @@ func (c *checkup) tunnel() {
 	}
 	for _, d := range tunnels {
 		c.reversePath(&d, vips[at])
+	}
+}
+
+// tunnelProgram checks that Drover's program is on every interface that should have it.
+func (c *checkup) tunnelProgram() {
+	if c.program == nil {
+		return
+	}
+
+	add := func(code status.Code, interfaces []string) {
+		if len(interfaces) > 0 {
+			c.report.Add(code, status.Values{"interface": strings.Join(interfaces, ", "), "command": c.attach})
+		}
+	}
+	add(problem.TunnelDetached, c.program.Detached)
+	add(problem.TunnelInterfaceGone, c.program.Gone)
+
+	if c.program.Tunnel == realserver.None && len(c.program.Detached)+len(c.program.Gone) == 0 {
+		c.report.Add(problem.TunnelMissing, status.Values{"command": c.attach})
 	}
 }
 

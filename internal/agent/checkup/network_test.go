@@ -8,6 +8,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"go4.org/netipx"
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/agent/realserver"
 )
 
 func TestDefaultsInForce(t *testing.T) {
@@ -43,5 +45,31 @@ func TestKubernetesHasNoVIPs(t *testing.T) {
 	c.facts.devices = append(c.facts.devices, device{name: "kube-ipvs0", noARP: true, addresses: prefixes("198.51.100.1/32")})
 	if c.complete(); len(c.VIPs) != 1 {
 		t.Errorf("guessed %v, want only the address on lo", c.VIPs)
+	}
+}
+
+func TestTunnelProgram(t *testing.T) {
+	const attach = "drover realserver up --keep --vip 192.0.2.100"
+	for _, row := range []struct {
+		program realserver.Status
+		want    []string
+	}{
+		{realserver.Status{Tunnel: realserver.XDP}, nil},
+		{realserver.Status{Tunnel: realserver.XDP, Detached: []string{"eth0"}}, []string{"tunnel_detached eth0: " + attach}},
+		{realserver.Status{Tunnel: realserver.None, Detached: []string{"eth0"}}, []string{"tunnel_detached eth0: " + attach}},
+		{realserver.Status{Tunnel: realserver.None, Gone: []string{"eth0"}}, []string{"tunnel_interface_gone eth0: " + attach}},
+		{realserver.Status{Tunnel: realserver.None}, []string{"tunnel_missing : " + attach}},
+	} {
+		c := healthy()
+		c.unpacks, c.program, c.attach = true, &row.program, attach
+		c.tunnel()
+
+		var got []string
+		for _, f := range c.report.Findings {
+			got = append(got, string(f.Code)+" "+f.Values["interface"]+": "+f.Command)
+		}
+		if !slices.Equal(got, row.want) {
+			t.Errorf("%+v: got %q, want %q", row.program, got, row.want)
+		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/cilium/ebpf"
 
@@ -118,11 +119,17 @@ func currentHook(folder string, links map[int]string, i pins.Interface) (pins.Ho
 		return pins.XDP, nil
 	}
 
-	atTC, err := decapAtTC.isOn(folder, i)
-	if err != nil || !atTC {
+	place, err := decapAtTC.place(folder, i)
+	if err != nil {
 		return "", err
 	}
-	return pins.TC, nil
+
+	// The pin of a renamed interface has the old name, so its program looks like a stranger's.
+	isOurs := func(program string) bool { return strings.HasPrefix(program, "drover_decap_") }
+	if place.Attached || slices.ContainsFunc(place.Before, isOurs) {
+		return pins.TC, nil
+	}
+	return "", nil
 }
 
 // withCardsAtXDP adds the cards that are at XDP to automatically chosen interfaces. A card that has lost its address for a

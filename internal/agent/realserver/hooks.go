@@ -50,9 +50,13 @@ func (p tcProgram) attachEach(folder string, interfaces []pins.Interface, progra
 }
 
 func (p tcProgram) isOn(folder string, i pins.Interface) (bool, error) {
-	p.hook.To = i
-	place, err := pins.FindTC(p.hook, p.pin(folder))
+	place, err := p.place(folder, i)
 	return place.Attached, err
+}
+
+func (p tcProgram) place(folder string, i pins.Interface) (pins.Placement, error) {
+	p.hook.To = i
+	return pins.FindTC(p.hook, p.pin(folder))
 }
 
 // detachOthers detaches the links pinned in folder whose names begin with prefix, except those in wanted.

@@ -19,6 +19,7 @@ type record struct {
 	Rules   *rules            `json:"nftables,omitempty"`    // set if Up has installed our table
 	Quiet   []uint16          `json:"quiet_ports,omitempty"` // the quiet ports that are in effect
 	Hooks   hookNotes         `json:"hooks,omitzero"`
+	Roster  roster            `json:"interfaces,omitempty"`
 	Config  *Config           `json:"asked,omitempty"` // nil in the record of an older version
 }
 

@@ -10,7 +10,7 @@ import (
 var ErrNoSavedConfig = errors.New("what was asked of this real server is not known")
 
 // SavedConfig returns the Config that the last Up applied, so that it can be applied again after a boot. path is the
-// record file. It returns ErrNoSavedConfig if there is none.
+// record file. A renamed interface has its present name. It returns ErrNoSavedConfig if there is none.
 func SavedConfig(path string) (Config, error) {
 	rec, err := readRecord(path)
 	if err == nil && rec.Config == nil {
@@ -20,6 +20,7 @@ func SavedConfig(path string) (Config, error) {
 		return Config{}, err
 	}
 	cfg := *rec.Config
+	cfg.Interfaces = rec.Roster.follow(cfg.Interfaces)
 	cfg.Record = path
 	if cfg.Tunnel == XDP {
 		cfg.Hook = rec.Hooks.Asked
@@ -33,7 +34,7 @@ func saveConfig(cfg Config) error {
 	if err != nil {
 		return err
 	}
-	rec.Config = &cfg
+	rec.Config, rec.Roster = &cfg, rosterOf(cfg)
 	return rec.write(cfg.Record)
 }
 
@@ -46,7 +47,13 @@ func (c Config) Keeping() (Config, error) {
 	if rec.Config == nil { // an older version has recorded only its changes
 		return c.over(Config{VIPs: rec.VIPs, Tunnel: rec.Tunnel}), nil
 	}
-	return c.over(*rec.Config), nil
+
+	old := *rec.Config
+	old.Interfaces = rec.Roster.follow(old.Interfaces)
+	if len(old.Interfaces) == 0 && len(c.Interfaces) > 0 { // a name ends the automatic choice
+		old.Interfaces = rec.chosenInterfaces()
+	}
+	return c.over(old), nil
 }
 
 // over adds c's lists to those of old. Its other settings win where they are set.

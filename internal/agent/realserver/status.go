@@ -29,7 +29,10 @@ type Status struct {
 	Quieted    uint64           `json:"quieted,omitempty"`     // resets of quiet ports that were dropped
 	LeftToTC   uint64           `json:"left_to_tc,omitempty"`  // tunnel packets that XDP could not unpack, so that TC did
 	Counters   []Counter        `json:"counters"`
-	Problems   []string         `json:"problems,omitempty"` // see Problems
+	Problems   []string         `json:"problems,omitempty"` // see Problems; Detached and Gone are among them
+
+	Detached []string `json:"-"` // the interfaces that should unpack tunnels, and lack the program
+	Gone     []string `json:"-"` // those that were named for tunnels, and don't exist
 }
 
 // DefaultRecord returns the path of the file in which Up records its changes to the calling thread's network namespace:
@@ -93,6 +96,8 @@ func ReadStatus(recordPath string) (*Status, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+
+	s.findDetached(rec)
 	return s, nil
 }
 

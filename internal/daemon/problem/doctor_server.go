@@ -4,14 +4,16 @@ import "github.com/drover-lvs/drover/internal/daemon/status"
 
 // The codes of what "drover doctor" finds on a real server.
 const (
-	VIPMissing     status.Code = "vip_missing"
-	VIPPrefix      status.Code = "vip_prefix"
-	VIPNoListener  status.Code = "vip_no_listener"
-	VIPFiltered    status.Code = "vip_filtered"
-	TunnelMissing  status.Code = "tunnel_missing"
-	TunnelRPFilter status.Code = "tunnel_rp_filter"
-	WrongGateway   status.Code = "wrong_gateway"
-	NoRouteBack    status.Code = "no_route_back"
+	VIPMissing          status.Code = "vip_missing"
+	VIPPrefix           status.Code = "vip_prefix"
+	VIPNoListener       status.Code = "vip_no_listener"
+	VIPFiltered         status.Code = "vip_filtered"
+	TunnelMissing       status.Code = "tunnel_missing"
+	TunnelDetached      status.Code = "tunnel_detached"
+	TunnelInterfaceGone status.Code = "tunnel_interface_gone"
+	TunnelRPFilter      status.Code = "tunnel_rp_filter"
+	WrongGateway        status.Code = "wrong_gateway"
+	NoRouteBack         status.Code = "no_route_back"
 )
 
 var _ = extend(status.AnswersARP, []Kind{
@@ -41,6 +43,16 @@ var _ = extend(status.AnswersARP, []Kind{
 		Text{"$machine 会丢弃调度器发来的隧道报文", "本机没有解封装隧道的设备或程序", `请在 $machine 上运行 "$command"`},
 	},
 	{
+		TunnelDetached, status.Critical, Here,
+		Text{"$machine drops the tunnelled packets that arrive on $interface", "Drover's program is not attached there", `run "$command" on $machine`},
+		Text{"$machine 会丢弃从 $interface 收到的隧道报文", "这块网卡上没有挂载 Drover 的程序", `请在 $machine 上运行 "$command"`},
+	},
+	{
+		TunnelInterfaceGone, status.Critical, Here,
+		Text{"$machine gets no tunnelled packets on $interface", "there is no such interface", `create it again, then run "$command" on $machine`},
+		Text{"$machine 无法从 $interface 收到隧道报文", "这块网卡不存在", `请重新创建它，然后在 $machine 上运行 "$command"`},
+	},
+	{
 		TunnelRPFilter, status.Critical, Here,
 		Text{"$machine drops the packets that come out of $interface", "the reverse-path filter expects clients on another interface", `run "$command" on $machine`},
 		Text{"$machine 会丢弃从 $interface 解封装出来的报文", "反向路径过滤认为客户端应该来自别的网卡", `请在 $machine 上运行 "$command"`},
@@ -58,12 +70,14 @@ var _ = extend(status.AnswersARP, []Kind{
 })
 
 var _ = withEvidence(map[status.Code]Evidence{
-	VIPMissing:     {"no interface has $vip", "所有网卡上都没有 $vip"},
-	VIPPrefix:      {"$interface has $prefix", "$interface 上配置的是 $prefix"},
-	VIPNoListener:  {"listening sockets: $listeners", "正在监听的套接字：$listeners"},
-	VIPFiltered:    {`"$text" matches their packets`, `"$text" 匹配它们的报文`},
-	TunnelMissing:  {"no tunnel device is up, and Drover's program is not attached", "没有已启用的隧道设备，也没有挂载 Drover 的程序"},
-	TunnelRPFilter: {"rp_filter is $own on $interface, and $all for all interfaces", "$interface 的 rp_filter 为 $own，all 的为 $all"},
-	WrongGateway:   {"the default route leads to $actual", "默认路由指向 $actual"},
-	NoRouteBack:    {"no routing table has one", "所有路由表里都没有"},
+	VIPMissing:          {"no interface has $vip", "所有网卡上都没有 $vip"},
+	VIPPrefix:           {"$interface has $prefix", "$interface 上配置的是 $prefix"},
+	VIPNoListener:       {"listening sockets: $listeners", "正在监听的套接字：$listeners"},
+	VIPFiltered:         {`"$text" matches their packets`, `"$text" 匹配它们的报文`},
+	TunnelMissing:       {"no tunnel device is up, and Drover's program is not attached", "没有已启用的隧道设备，也没有挂载 Drover 的程序"},
+	TunnelDetached:      {"the tunnel xdp is set up, but $interface has no hook for it", "已设置 xdp 隧道，但 $interface 上没有它的挂载点"},
+	TunnelInterfaceGone: {"the tunnel xdp was set up for $interface", "xdp 隧道是为 $interface 设置的"},
+	TunnelRPFilter:      {"rp_filter is $own on $interface, and $all for all interfaces", "$interface 的 rp_filter 为 $own，all 的为 $all"},
+	WrongGateway:        {"the default route leads to $actual", "默认路由指向 $actual"},
+	NoRouteBack:         {"no routing table has one", "所有路由表里都没有"},
 })

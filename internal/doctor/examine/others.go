@@ -28,6 +28,7 @@ type Side struct {
 var proofs = map[status.Code]problem.Cause{
 	problem.VIPMissing: problem.CauseNoVIP, problem.VIPPrefix: "vip_netmask", problem.VIPNoListener: problem.CauseNoListener,
 	problem.VIPFiltered: problem.CauseServerFirewall, problem.TunnelMissing: "no_tunnel",
+	problem.TunnelDetached: "no_tunnel",
 	problem.TunnelRPFilter: problem.CauseServerRoute, problem.NoRouteBack: problem.CauseServerRoute,
 }
 
