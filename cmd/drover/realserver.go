@@ -125,17 +125,10 @@ quick_probe sends them to another server.`,
 			if err != nil {
 				return err
 			}
-			if err := cfg.Check(); err != nil {
-				return realserverError(err)
-			}
-			if cfg.Record, err = realserver.DefaultRecord(); err != nil {
+			if cfg, err = completeRealserver(cfg, keep); err != nil {
 				return err
 			}
-			if keep {
-				if cfg, err = cfg.Keeping(); err != nil {
-					return err
-				}
-			}
+
 			warnings, err := realserver.Up(cfg)
 			if err == nil {
 				warnings = append(warnings, realserver.Exposed(cfg.VIPs)...)
@@ -162,6 +155,20 @@ quick_probe sends them to another server.`,
 	flags.BoolVar(&keep, "keep", false, "add to the present VIPs and settings, and remove none")
 	flags.Lookup("clamp-mss").NoOptDefVal = "auto"
 	return cmd
+}
+
+// completeRealserver adds the record's path and, with keep, the present settings. It checks the Config only then, because a
+// flag may rely on the kept tunnel.
+func completeRealserver(cfg realserver.Config, keep bool) (_ realserver.Config, err error) {
+	if cfg.Record, err = realserver.DefaultRecord(); err != nil {
+		return cfg, err
+	}
+	if keep {
+		if cfg, err = cfg.Keeping(); err != nil {
+			return cfg, err
+		}
+	}
+	return cfg, realserverError(cfg.Check())
 }
 
 // realserverUpArgs refuses any argument. It explains "--clamp-mss 1400", where a missing equals sign turns the size
@@ -277,7 +284,7 @@ func printRealserver(p *printer, s *realserver.Status) error {
 	if err := p.printf("%s\n", p.in(bold, "Real server")); err != nil {
 		return err
 	}
-	if err := errors.Join(p.table(rows), printRemedies(p, s.Interfaces)); err != nil || len(s.Counters) == 0 {
+	if err := errors.Join(p.table(foldLastCells(rows)), printRemedies(p, s.Interfaces)); err != nil || len(s.Counters) == 0 {
 		return err
 	}
 	if err := p.printf("\n%s\n", p.in(bold, "Packets")); err != nil {
@@ -294,7 +301,7 @@ func printRealserver(p *printer, s *realserver.Status) error {
 		}
 		counters = append(counters, []cell{{text: c.Verdict}, {text: c.Name}, value, {text: c.Help, style: faint}})
 	}
-	return p.table(counters)
+	return p.table(foldLastCells(counters))
 }
 
 func orNone(text string) string {

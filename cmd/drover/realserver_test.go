@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -11,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/realserver"
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestRealserverWrongInput(t *testing.T) {
@@ -45,6 +48,47 @@ func TestRealserverWrongInput(t *testing.T) {
 				t.Errorf("status and output (-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestKeptTunnelAllowsItsFlags(t *testing.T) {
+	t.Setenv("DROVER_RUN", t.TempDir())
+	record, err := realserver.DefaultRecord()
+	must.NoError(t, err)
+	must.NoError(t, os.MkdirAll(filepath.Dir(record), 0o755))
+	must.NoError(t, os.WriteFile(record, []byte(`{"asked": {"Tunnel": "xdp"}}`), 0o644))
+
+	cfg, err := realserverOptions{
+		vips: []string{"192.0.2.100"}, tunnel: "none",
+		interfaces: []string{"wan0"}, ports: []string{"6080"}, sources: []string{"192.0.2.1"},
+	}.config()
+	must.NoError(t, err)
+
+	if _, err := completeRealserver(cfg, true); err != nil {
+		t.Errorf("with --keep: %v", err)
+	}
+	if _, err := completeRealserver(cfg, false); err == nil {
+		t.Error("without --keep, a tunnel's flags are accepted without a tunnel")
+	}
+}
+
+func TestRealserverStatusFits(t *testing.T) {
+	long := strings.Repeat("many words ", 20)
+	s := &realserver.Status{
+		Tunnel: realserver.XDP, Problems: []string{long + "; run: this"},
+		Counters: []realserver.Counter{{Name: "reassembly", Verdict: "hold", Help: long, Value: 1 << 50}},
+	}
+	for n := range 300 {
+		i := datapath.Interface{Name: fmt.Sprint("eth", n), Index: n + 2, Hook: "tc", Why: "no XDP", Detail: long}
+		s.Interfaces = append(s.Interfaces, i)
+	}
+
+	var text bytes.Buffer
+	must.NoError(t, printRealserver(&printer{w: &text}, s))
+	for line := range strings.SplitSeq(text.String(), "\n") {
+		if len(line) > 80 {
+			t.Fatalf("a line has %d columns: %.100s", len(line), line)
+		}
 	}
 }
 
