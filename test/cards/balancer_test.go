@@ -4,6 +4,7 @@ package cards
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/drover-lvs/drover/test/links"
@@ -47,13 +48,6 @@ func (drover) serve(s *site) {
 		s.Cleanup(func() { s.run(s.director, "drover datapath load --hook tc "+s.interfaceFlags()) })
 	}
 
-	s.Cleanup(func() {
-		if s.Failed() {
-			status, _ := s.Exec(s.director, "", "drover", "datapath", "status")
-			s.Log(routine.ReplaceAllString(status, ""))
-		}
-	})
-
 	s.run(s.director, "drover datapath load --connections 16384 "+s.interfaceFlags())
 	s.run(s.director, "drover ipvsadm -R", append([]string{"-C"}, s.rules()...)...)
 }
@@ -85,6 +79,22 @@ func (drover) reconfigure(s *site, device string, change func() error) error {
 	s.excusedSums = s.wrongSums()
 	return nil
 }
+
+// logState logs what Drover and the drivers have counted.
+func (s *site) logState() {
+	status, _ := s.Exec(s.director, "", "drover", "datapath", "status")
+	s.Log(routine.ReplaceAllString(status, ""))
+
+	for _, u := range s.uplinks {
+		for _, c := range u.cables {
+			counters, _ := s.Exec(s.director, "", "ethtool", "-S", c.name)
+			s.Log(c.name, strings.Join(counted.FindAllString(counters, -1), ", "))
+		}
+	}
+}
+
+// counted matches a driver's counter that is not 0.
+var counted = regexp.MustCompile(`\w[\w ]*: [1-9]\d*`)
 
 // routine matches what a status has for every layout: programs, maps, and counters at 0.
 var routine = regexp.MustCompile(`(?ms:^Programs$.*^Packets$)|(?m:^  \w+ +\w+ +0  .*\n)`)

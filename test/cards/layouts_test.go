@@ -66,7 +66,13 @@ func judge(t *testing.T, l Layout, alwaysAsk bool) (judged bool) {
 	var ours, theirs result
 
 	if !*onlyJudge {
-		t.Run("drover", func(t *testing.T) { ours = play(newSite(t, l, "drover"), drover{}) })
+		t.Run("drover", func(t *testing.T) {
+			s := newSite(t, l, "drover")
+			ours = play(s, drover{})
+			if ours.err != nil || t.Failed() {
+				s.logState()
+			}
+		})
 	}
 	if ours.err == nil && !alwaysAsk && !*onlyJudge {
 		return true
