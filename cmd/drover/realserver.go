@@ -157,8 +157,8 @@ quick_probe sends them to another server.`,
 	return cmd
 }
 
-// completeRealserver adds the record's path and, with keep, the present settings. It checks the Config only then, because a
-// flag may rely on the kept tunnel.
+// completeRealserver adds the record's path and, with keep, the present settings. It checks the Config only then,
+// because a flag may rely on the kept tunnel.
 func completeRealserver(cfg realserver.Config, keep bool) (_ realserver.Config, err error) {
 	if cfg.Record, err = realserver.DefaultRecord(); err != nil {
 		return cfg, err
@@ -284,7 +284,8 @@ func printRealserver(p *printer, s *realserver.Status) error {
 	if err := p.printf("%s\n", p.in(bold, "Real server")); err != nil {
 		return err
 	}
-	if err := errors.Join(p.table(foldLastCells(rows)), printRemedies(p, s.Interfaces)); err != nil || len(s.Counters) == 0 {
+	err := errors.Join(p.table(foldLastCells(rows)), printRemedies(p, s.Interfaces))
+	if err != nil || len(s.Counters) == 0 {
 		return err
 	}
 	if err := p.printf("\n%s\n", p.in(bold, "Packets")); err != nil {

@@ -50,14 +50,15 @@ func TestKubernetesHasNoVIPs(t *testing.T) {
 
 func TestTunnelProgram(t *testing.T) {
 	const attach = "drover realserver up --keep --vip 192.0.2.100"
+	eth0 := []string{"eth0"}
 	for _, row := range []struct {
 		program realserver.Status
 		want    []string
 	}{
 		{realserver.Status{Tunnel: realserver.XDP}, nil},
-		{realserver.Status{Tunnel: realserver.XDP, Detached: []string{"eth0"}}, []string{"tunnel_detached eth0: " + attach}},
-		{realserver.Status{Tunnel: realserver.None, Detached: []string{"eth0"}}, []string{"tunnel_detached eth0: " + attach}},
-		{realserver.Status{Tunnel: realserver.None, Gone: []string{"eth0"}}, []string{"tunnel_interface_gone eth0: " + attach}},
+		{realserver.Status{Tunnel: realserver.XDP, Detached: eth0}, []string{"tunnel_detached eth0: " + attach}},
+		{realserver.Status{Tunnel: realserver.None, Detached: eth0}, []string{"tunnel_detached eth0: " + attach}},
+		{realserver.Status{Tunnel: realserver.None, Gone: eth0}, []string{"tunnel_interface_gone eth0: " + attach}},
 		{realserver.Status{Tunnel: realserver.None}, []string{"tunnel_missing : " + attach}},
 	} {
 		c := healthy()

@@ -12,8 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
-// A roster maps the name of each interface that an Up has used to its index. A renamed interface keeps its index, and one
-// that is created again keeps only its name.
+// A roster maps the name of each interface that an Up has used to its index. A renamed interface keeps its index,
+// and one that is created again keeps only its name.
 type roster map[string]int
 
 // rosterOf returns the interfaces that a Config names, or else those that are chosen for its programs.
@@ -62,8 +62,8 @@ func interfaceExists(name string) bool {
 	return err == nil
 }
 
-// tunnelInterfaces returns the present names of the interfaces that should unpack tunnels. One that the user has named is
-// listed even if it is gone.
+// tunnelInterfaces returns the present names of the interfaces that should unpack tunnels. One that the user has
+// named is listed even if it is gone.
 func (r record) tunnelInterfaces() []string {
 	if r.Config != nil && len(r.Config.Interfaces) > 0 {
 		return r.Roster.follow(r.Config.Interfaces)
@@ -94,8 +94,8 @@ func (s *Status) findDetached(rec record) {
 			continue
 		}
 
-		unpacks := slices.ContainsFunc(s.Interfaces, func(i pins.Interface) bool { return i.Index == device.Attrs().Index })
-		if !unpacks {
+		isDevice := func(i pins.Interface) bool { return i.Index == device.Attrs().Index }
+		if !slices.ContainsFunc(s.Interfaces, isDevice) {
 			s.Detached = append(s.Detached, name)
 		}
 	}

@@ -44,12 +44,18 @@ var _ = extend(status.AnswersARP, []Kind{
 	},
 	{
 		TunnelDetached, status.Critical, Here,
-		Text{"$machine drops the tunnelled packets that arrive on $interface", "Drover's program is not attached there", `run "$command" on $machine`},
+		Text{
+			"$machine drops the tunnelled packets that arrive on $interface",
+			"Drover's program is not attached there", `run "$command" on $machine`,
+		},
 		Text{"$machine 会丢弃从 $interface 收到的隧道报文", "这块网卡上没有挂载 Drover 的程序", `请在 $machine 上运行 "$command"`},
 	},
 	{
 		TunnelInterfaceGone, status.Critical, Here,
-		Text{"$machine gets no tunnelled packets on $interface", "there is no such interface", `create it again, then run "$command" on $machine`},
+		Text{
+			"$machine gets no tunnelled packets on $interface",
+			"there is no such interface", `create it again, then run "$command" on $machine`,
+		},
 		Text{"$machine 无法从 $interface 收到隧道报文", "这块网卡不存在", `请重新创建它，然后在 $machine 上运行 "$command"`},
 	},
 	{
