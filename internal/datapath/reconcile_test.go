@@ -130,6 +130,26 @@ func TestReconcile(t *testing.T) {
 	checkSharing(t, f)
 }
 
+// TestWaysToNATServers: replies may come by every next hop of a route, and out of a tunnel.
+func TestWaysToNATServers(t *testing.T) {
+	mountedFolder(t)
+	for _, name := range []string{"a", "b", "c", "idle"} {
+		links.AddVeth(t, name, name+"_peer")
+	}
+	shell(t, "ip link add vx up type vxlan id 7 dstport 4789; ip link add vx_idle up type vxlan id 8 dstport 4789")
+	shell(t, "ip route add 198.51.100.0/24 nexthop dev b nexthop dev c; ip route add 203.0.113.0/24 dev vx")
+
+	_, err := Load(Options{Interfaces: []string{"a"}, Connections: minConnections})
+	must.NoError(t, err)
+
+	behindBoth, behindTunnel := at("198.51.100.10:80"), at("203.0.113.10:80")
+	behindBoth.Forwarding, behindTunnel.Forwarding = lvs.Masquerade, lvs.Masquerade
+	must.NoError(t, With(true, func(table *Table) error {
+		return errors.Join(addBoth(table, ruleKey, behindBoth), table.AddDestination(ruleKey, behindTunnel))
+	}))
+	wantReconciled(t, "with both servers", "a:tc b:tc c:tc vx:tc")
+}
+
 // TestSlowReconcileXDP: an interface comes back at the hook that the user chose, although the programs for XDP went
 // with it. Interfaces that nobody named get their hook with their address.
 func TestSlowReconcileXDP(t *testing.T) {

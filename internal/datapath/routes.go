@@ -47,7 +47,7 @@ func (r *routes) fetch(addresses []netip.Addr) error {
 	requests := make([]*nl.NetlinkRequest, 0, len(addresses))
 	for _, addr := range addresses {
 		if _, ok := r.found[addr]; !ok {
-			unknown, requests = append(unknown, addr), append(requests, routeRequest(addr))
+			unknown, requests = append(unknown, addr), append(requests, routeRequest(addr, 0))
 		}
 	}
 	replies, err := r.kernel.query(requests)
@@ -64,13 +64,13 @@ func (r *routes) fetch(addresses []netip.Addr) error {
 	return nil
 }
 
-func routeRequest(addr netip.Addr) *nl.NetlinkRequest {
+func routeRequest(addr netip.Addr, flags uint32) *nl.NetlinkRequest {
 	family := uint8(unix.AF_INET6)
 	if addr.Is4() {
 		family = unix.AF_INET
 	}
 	request := nl.NewNetlinkRequest(unix.RTM_GETROUTE, 0)
-	request.AddData(&nl.RtMsg{RtMsg: unix.RtMsg{Family: family, Dst_len: uint8(addr.BitLen())}})
+	request.AddData(&nl.RtMsg{RtMsg: unix.RtMsg{Family: family, Dst_len: uint8(addr.BitLen()), Flags: flags}})
 	request.AddData(nl.NewRtAttr(unix.RTA_DST, addr.AsSlice()))
 	return request
 }

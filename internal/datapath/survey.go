@@ -129,7 +129,7 @@ func (s *survey) neededBy(v *view, addresses []pins.Address) (needed []int, err 
 	}
 	for _, a := range addresses {
 		if vips[mapped(a.Addr)] {
-			needed = append(needed, s.devices.Entrances(a.Index)...)
+			needed = append(needed, s.devices.NeededEntrances(a.Index)...)
 		}
 	}
 	distinct := map[netip.Addr]bool{} // thousands of services may share a few servers
@@ -145,13 +145,16 @@ func (s *survey) neededBy(v *view, addresses []pins.Address) (needed []int, err 
 	if err := r.fetch(servers); err != nil {
 		return nil, err
 	}
+	if s.natSides, err = r.multipathDevices(servers); err != nil {
+		return nil, err
+	}
 	for _, server := range servers {
 		s.natSides = append(s.natSides, r.to(server).device)
 	}
 	slices.Sort(s.natSides)
 	s.natSides = slices.Compact(s.natSides)
 	for _, index := range s.natSides {
-		needed = append(needed, s.devices.Entrances(index)...)
+		needed = append(needed, s.devices.NeededEntrances(index)...)
 	}
 	slices.Sort(needed)
 	return slices.Compact(needed), nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 
 	"github.com/vishvananda/netlink"
 
@@ -67,6 +68,16 @@ func (d *Devices) Entrances(index int) (indexes []int) {
 		indexes = append(indexes, d.Entrances(a.ParentIndex)...)
 	}
 	return indexes
+}
+
+// NeededEntrances is Entrances for an interface that has a VIP, or leads to a NAT server. A tunnel that carries Ethernet
+// counts too: the interface below it sees only the outer packets.
+func (d *Devices) NeededEntrances(index int) []int {
+	overlays := []string{"vxlan", "geneve", "gretap", "ip6gretap"}
+	if d.CanAttach(index) && d.Receiver(index) == index && slices.Contains(overlays, d.ByIndex[index].Type()) {
+		return []int{index}
+	}
+	return d.Entrances(index)
 }
 
 // Addressed returns the indexes of the interfaces on which packets for the given addresses arrive (see Entrances). Only
