@@ -45,6 +45,9 @@ func compareDevices(maps *directorMaps, devices *pins.Devices, attached ifaceHoo
 		if acceptsRedirects(devices, attached, index) {
 			d.Flags |= deviceTakes
 		}
+		if d.Flags&deviceTakes != 0 && devices.HidesFailedTX(index) {
+			d.Flags &^= deviceTX // the kernel itself reports a failed redirect
+		}
 		if attached.at(index, pins.XDP) && len(devices.XDPPorts(index)) > 0 {
 			d.Flags |= deviceHasPorts
 		}

@@ -124,6 +124,16 @@ func TestDistrusts(t *testing.T) {
 	}
 }
 
+func TestHidesFailedTX(t *testing.T) {
+	r := newRack(t)
+	silent, other := r.card("eth0", "virtio_net"), r.card("eth1", "igb")
+
+	d := r.devices()
+	if !d.HidesFailedTX(silent.Index) || d.HidesFailedTX(other.Index) {
+		t.Error("want it of virtio, and not of igb")
+	}
+}
+
 func TestNeedsRelay(t *testing.T) {
 	r := newRack(t)
 	swaps, unknown := r.card("eth0", "igb"), r.card("eth1", "unheard_of")
@@ -179,6 +189,10 @@ func TestAdvise(t *testing.T) {
 		{
 			name: "no XDP", driver: "tg3", why: DriverLacksXDP,
 			change: func(r *rack, card *netlink.LinkAttrs) { r.features[card.Index], card.MTU = 0, 9000 },
+		},
+		{
+			name: "Google without XDP", driver: "gve", why: DriverLacksXDP,
+			change: func(r *rack, card *netlink.LinkAttrs) { r.features[card.Index], r.queues.Combined = 0, 8 },
 		},
 		{
 			name: "a trunk", driver: "ice", why: CarriesVLANs,

@@ -29,6 +29,9 @@ const ixgbeCPUs = 128
 // that, and so does ice in Linux 6.1.
 var swappingDrivers = []string{"ena", "hv_netvsc", "i40e", "igb", "ixgbe", "mlx5_core", "virtio_net", "vmxnet3"}
 
+// silentDrivers drop the frames of XDP_TX at a full queue, and raise no tracepoint. A stuck queue would go unnoticed.
+var silentDrivers = []string{"ena", "gve", "virtio_net"}
+
 // singleBufferMTU returns the largest MTU whose frames fit a page, together with XDP's headroom and the kernel's own data.
 func singleBufferMTU() int { return os.Getpagesize() - 598 }
 
@@ -59,6 +62,9 @@ func (d *Devices) needsRelay(index int) bool {
 		return !slices.Contains(swappingDrivers, d.driverOf(card))
 	})
 }
+
+// HidesFailedTX reports whether any of an interface's drivers is known not to report a failed XDP_TX.
+func (d *Devices) HidesFailedTX(index int) bool { return d.hasDriver(index, silentDrivers...) }
 
 // hidesHeaders reports whether an interface's driver is known to keep the headers of all frames from XDP.
 func (d *Devices) hidesHeaders(index int) bool {

@@ -59,6 +59,8 @@ func (d *Devices) Advise(index int, why Reason, driverSaid string) Advice {
 		return Advice{Detail: driverSaid}
 	case current == DriverLacksXDP && len(obstacles) == 0:
 		return Advice{}
+	case current == DriverLacksXDP && d.hasDriver(index, driverGVE): // its queue format has none, however few queues
+		return Advice{}
 	case d.CarriesVLANs(index):
 		for _, card := range d.Cards(index) {
 			advice.Commands = append(advice.Commands, shell.Quote("ethtool", "-K", card.Attrs().Name, "rxvlan", "off"))
