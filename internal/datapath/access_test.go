@@ -199,6 +199,23 @@ func TestAccess(t *testing.T) {
 	})
 }
 
+// TestAccessToGroupMAC: the host would take a datagram that comes to the broadcast MAC.
+func TestAccessToGroupMAC(t *testing.T) {
+	r, f := newScene(t), families[0]
+	known, fresh := f.request(lvs.UDP, routePort), f.request(lvs.UDP, masqPort)
+	r.receive(r.front, known.frame(t))
+
+	for name, request := range map[string]ipPacket{"a known connection": known, "a new one": fresh} {
+		broadcast := changed(request.frame(t), 0, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff)
+		must.NoError(t, r.table.setAccessRules(nil))
+		r.passes(name+" without a rule", r.front, broadcast)
+
+		must.NoError(t, r.table.setAccessRules([]lvs.AccessRule{{Deny: true, Source: netip.PrefixFrom(f.client, 32)}}))
+		r.drops(name, r.front, broadcast)
+		r.passes(name+" of another machine", r.front, changed(request.frame(t), 0, 2, 0, 0, 0, 0, 0x77))
+	}
+}
+
 // TestAccessLimit: a source may open a burst of connections, and more as time passes. Other sources are unaffected.
 func TestAccessLimit(t *testing.T) {
 	r := newScene(t)

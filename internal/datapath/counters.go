@@ -82,7 +82,10 @@ var counters = []struct {
 	{directorOutcomeOUTCOME_DROP_HANDSHAKE, Counter{Name: "handshake", Verdict: verdictDrop, Help: "SYN proxy or PROXY protocol: a duplicate, or too early for the handshake with the server"}},
 	{directorOutcomeOUTCOME_DROP_REFUSAL, Counter{Name: "refusal", Verdict: verdictDrop, Help: "a server's first refusal of a SYN, held back by quick_probe: the client sends again"}},
 	{directorOutcomeOUTCOME_DROP_DEVICE, Counter{Name: "device", Verdict: verdictDrop, Help: "given to a device's driver, which did not send it"}},
-	{directorOutcomeOUTCOME_DROP_FORGED, Counter{Name: "forged", Verdict: verdictDrop, Help: "from outside, with the source MAC address that Drover uses between XDP and TC"}},
+	{directorOutcomeOUTCOME_DROP_FORGED, Counter{
+		Name: "forged", Verdict: verdictDrop,
+		Help: "from outside, with the source MAC address that Drover uses between XDP and TC, or with over two priority tags",
+	}},
 	{directorOutcomeOUTCOME_DROP_RESIZE, Counter{Name: "resize", Verdict: verdictDrop, Help: "the kernel can't add headers: it is out of memory, or the packet already has a tunnel's offloads"}},
 	{directorOutcomeOUTCOME_DROP_INTERNAL, Counter{Name: "internal", Verdict: verdictDrop, Help: "a bug in Drover: please report it"}},
 }

@@ -35,6 +35,19 @@ func TestEveryInterfaceGetsARow(t *testing.T) {
 	}
 }
 
+// TestFreeRowBeforeOwn: a deleted interface leaves a free row. Another interface keeps its own, which Go has described.
+func TestFreeRowBeforeOwn(t *testing.T) {
+	r := newScene(t)
+	described := must.Get(readDevices(r.objects.Devices))[2]
+	must.NoError(t, r.objects.Devices.Put(uint32(2), directorDevice{}))
+	must.NoError(t, r.objects.Devices.Put(uint32(3), described))
+
+	r.wantSent(t, "from a later row", r.front, xdpRedirect)
+	if d, taken := must.Get(readDevices(r.objects.Devices))[2]; taken {
+		t.Errorf("interface %d has taken a second row", d.Ifindex)
+	}
+}
+
 // TestHighRow: the programs find the row that Go would choose, and TC gets all its bits.
 func TestHighRow(t *testing.T) {
 	r, f := newScene(t), families[0]

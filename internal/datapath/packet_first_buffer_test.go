@@ -128,6 +128,23 @@ func TestMissedFrames(t *testing.T) {
 	r.wantFallback(t, r.front, "")
 }
 
+// TestNoBorrowedReceipt: a frame that XDP has missed can't reach the host with the receipt of a similar one.
+func TestNoBorrowedReceipt(t *testing.T) {
+	r, f := newScene(t), families[0]
+	attachAtIngress(t, r.borrowed.programsAtTC(t).TakeFromXdp, frontName)
+	front, back := listen(t, frontName+"_peer"), listen(t, backName+"_peer")
+	in := f.request(lvs.UDP, masqPort)
+
+	for name, similar := range map[string][]byte{
+		"too long for its frame": changed(in.frame(t), ethernetHeader+2, 0x05, 0),
+		"for another machine":    changed(in.frame(t), 0, 2, 0, 0, 0, 0, 0x77),
+	} {
+		r.passes(name, r.front, similar)
+		must.NoError(t, unix.Send(front, in.frame(t), 0))
+		wantFrames(t, back, f.toServer(in, lvs.Masquerade).frame(t))
+	}
+}
+
 // TestForgedMarkInLaterBuffer: TC trusts a note, so XDP must drop a forged one that it can't parse, too.
 func TestForgedMarkInLaterBuffer(t *testing.T) {
 	r := newScene(t)

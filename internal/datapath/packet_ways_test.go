@@ -89,6 +89,28 @@ func TestTagsAtTC(t *testing.T) {
 	})
 }
 
+// TestPriorityTags: Linux removes any number of them, so no such frame may reach the host unseen. XDP parses none, but
+// that is not its driver's fault.
+func TestPriorityTags(t *testing.T) {
+	for name, w := range map[string]way{"at TC": byTC, "at XDP": handedToTC} {
+		t.Run(name, func(t *testing.T) {
+			r, f := newScene(t), families[0]
+			ends := r.wire(t, w)
+			in := f.request(lvs.UDP, masqPort)
+			withTags := func(n int) []byte {
+				return slices.Insert(in.frame(t), 12, slices.Repeat([]byte{0x81, 0, 0x60, 0}, n)...)
+			}
+
+			for _, n := range []int{1, 2} {
+				must.NoError(t, unix.Send(ends[frontName], withTags(n), 0))
+				wantFrames(t, ends[backName], f.toServer(in, lvs.Masquerade).frame(t))
+			}
+			r.sendCounted(t, ends[frontName], withTags(3), "drop forged")
+			r.wantFallback(t, r.front, "")
+		})
+	}
+}
+
 // TestMarkFromOutside: a frame that arrives with the mark for TC does not get there.
 func TestMarkFromOutside(t *testing.T) {
 	r := newScene(t)

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xfae51c0c
+	directorCRC = 0xd06c29c2
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x592e767bf1fc6af6
+	directorSum = 0xda2ff8d3b8a9f165
 )

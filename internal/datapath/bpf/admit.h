@@ -5,6 +5,7 @@
 #include "busy.h"
 #include "defence.h"
 #include "ecmp.h"
+#include "existing.h"
 #include "ftp.h"
 #include "schedule.h"
 #include "service.h"
@@ -78,7 +79,7 @@ static __always_inline int admit_new(struct context *ctx, struct scratch *s)
 		return finish(OUTCOME_PASS_NOT_OURS, XDP_PASS);
 	}
 	if (!is_for_us(ctx, p))
-		return finish(OUTCOME_PASS_OTHERHOST, XDP_PASS);
+		return pass_other_mac(p, k);
 	if (is_standby(&p->destination, k))
 		return on_standby(p, p->flags & PACKET_SYN);
 	if (access_denies(p, k))

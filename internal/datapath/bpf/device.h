@@ -15,8 +15,8 @@ static __always_inline struct device *device_at(__u32 row)
 	return bpf_map_lookup_elem(&devices, &row);
 }
 
-/* takes_row reports whether a row is the interface's. It gives a free row to the interface. */
-static __always_inline bool takes_row(__u32 row, __u32 ifindex)
+/* takes_row reports whether a row is the interface's. If may_take is set, it gives a free row to the interface. */
+static __always_inline bool takes_row(__u32 row, __u32 ifindex, bool may_take)
 {
 	struct device *d = device_at(row);
 	__u32 owner;
@@ -24,26 +24,32 @@ static __always_inline bool takes_row(__u32 row, __u32 ifindex)
 	if (!d)
 		return false;
 	owner = READ(d->ifindex);
-	if (!owner)
+	if (!owner && may_take)
 		owner = __sync_val_compare_and_swap(&d->ifindex, 0, ifindex) ?: ifindex;
 	return owner == ifindex;
 }
 
-/* device_row returns the row of an interface, taking a new one if it has none; 0 if all that it tries are taken. */
-__noinline __u32 device_row(__u32 ifindex)
+static __always_inline __u32 search_rows(__u32 ifindex, bool may_take)
 {
 	for (__u32 row = 1; row <= LOW_ROWS; row++) {
-		if (takes_row(row, ifindex))
+		if (takes_row(row, ifindex, may_take))
 			return row;
 	}
 
 	for (__u32 try = 0; try < HASHED_TRIES; try++) {
 		__u32 row = FIRST_HASHED_ROW + mix(mix(0, ifindex), try) % (MAX_DEVICES - FIRST_HASHED_ROW);
 
-		if (takes_row(row, ifindex))
+		if (takes_row(row, ifindex, may_take))
 			return row;
 	}
 	return 0;
+}
+
+/* device_row returns the row of an interface, taking a new one if it has none; 0 if all that it tries are taken. A
+ * deleted interface leaves a free row, which may lie before the interface's own. */
+__noinline __u32 device_row(__u32 ifindex)
+{
+	return search_rows(ifindex, false) ?: search_rows(ifindex, true);
 }
 
 /* interface_of_port returns the interface that a device's XDP program belongs to: the bond that the device is a port

@@ -241,7 +241,7 @@ static __always_inline int end(struct context *ctx, const struct packet *p, int 
 	struct scratch *s;
 
 	if (is_for_host(finished >> 8))
-		issue_receipt(ctx, true);
+		issue_receipt(ctx, finished >> 8 != OUTCOME_PASS_MALFORMED);
 	if (!is_recorded(verdict, finished >> 8) && !watching(control(), WATCH_TRACE | WATCH_CAPTURE))
 		return verdict_of(verdict);
 	s = scratch();

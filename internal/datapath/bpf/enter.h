@@ -26,20 +26,37 @@ static __always_inline bool shows_tcp(struct context *ctx)
 	return data + TCP6_HEADERS <= end && v6->nexthdr == IPPROTO_TCP;
 }
 
-/* prepare makes the headers readable, and returns false for a VLAN's packet. It is a global function, so that the
- * verifier walks the code after it once and not for each of its branches. Read ctx->data only after calling it. */
+#define MAX_PRIORITY_TAGS 2 /* a provider's and a customer's */
+
+/* untag removes a frame's priority tags. It returns 0 if no tag is left, and otherwise the frame's result. TC sees a
+ * VLAN's packet again at the VLAN's device. Linux removes any number of priority tags, so none may be left for it. */
+static __always_inline int untag(struct context *ctx)
+{
+	for (int i = 0; i < MAX_PRIORITY_TAGS && has_priority_tag(ctx); i++) {
+		if (bpf_skb_vlan_pop(ctx))
+			return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+	}
+
+	if (has_priority_tag(ctx))
+		return finish(OUTCOME_DROP_FORGED, XDP_DROP);
+	return has_tag(ctx) ? finish(OUTCOME_PASS_OTHER, XDP_PASS) : 0;
+}
+
+/* prepare makes the headers readable, or returns the frame's result. It is a global function, so that the verifier
+ * walks the code after it once and not for each of its branches. Read ctx->data only after calling it. */
 __noinline int prepare(struct context *ctx)
 {
+	int ended = has_tag(ctx) ? untag(ctx) : 0;
 	__u64 linear;
 
-	if (!is_untagged(ctx))
-		return false;
+	if (ended)
+		return ended;
 	linear = (void *)(long)ctx->data_end - (void *)(long)ctx->data;
 	MERGE(linear);
 	/* SCTP's GSO packets show their headers, and a pull would cut their first segment in two. */
 	if (linear < LINEAR_HEADERS && linear < ctx->len && !shows_tcp(ctx) && segment_size(ctx) != SEGMENTS_VARY)
 		pull(ctx, LINEAR_HEADERS);
-	return true;
+	return 0;
 }
 
 /* arrival_interface returns the interface that rules and routes name for the frame. */
@@ -52,7 +69,7 @@ static __always_inline __u32 arrival_interface(struct context *ctx, const struct
 static __always_inline int enter(struct context *ctx, struct packet *p)
 {
 	p->in = ingress_ifindex_of(ctx);
-	return prepare(ctx) ? 0 : finish(OUTCOME_PASS_OTHER, XDP_PASS);
+	return prepare(ctx);
 }
 
 static __always_inline int check_buffers(struct context *ctx, enum parsed parsed, const struct packet *p)

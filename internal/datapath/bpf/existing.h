@@ -142,11 +142,20 @@ static __always_inline bool has_local_server(const struct conn *c)
 	return d && d->flags & DEST_LOCAL;
 }
 
+/* pass_other_mac ends a service's packet whose frame is not for this host's MAC. It is not balanced. But the host takes
+ * a datagram to a broadcast or multicast MAC, so the rules apply to those. */
+static __always_inline int pass_other_mac(const struct packet *p, const struct control *k)
+{
+	if (p->mac & GROUP_MAC && access_denies(p, k))
+		return finish(OUTCOME_DROP_ACCESS, XDP_DROP);
+	return finish(OUTCOME_PASS_OTHERHOST, XDP_PASS);
+}
+
 static __always_inline int forward_known(struct context *ctx, const struct packet *p, struct conn *c,
 				 __u32 slot_word, const struct control *k)
 {
 	if (!is_for_us(ctx, p))
-		return finish(OUTCOME_PASS_OTHERHOST, XDP_PASS);
+		return pass_other_mac(p, k);
 	if (READ(c->state) & STATE_FLAG_RESET && p->event != EVENT_RST)
 		return end_connection(ctx, p, SLOT_INDEX(slot_word));
 	if (READ(c->state) & STATE_FLAG_ADOPTED)

@@ -37,13 +37,10 @@ static __always_inline bool is_for_other_host(struct context *ctx)
 	return ctx->pkt_type == PACKET_OTHERHOST;
 }
 
-/* is_untagged is false for a VLAN's packet, which TC sees again at the VLAN's device. A tag with ID 0 only carries a
- * priority (IEEE 802.1Q, Table 9-2), and is removed. */
-static __always_inline bool is_untagged(struct context *ctx)
+/* has_priority_tag is true for a tag with ID 0, which names no VLAN (IEEE 802.1Q, Table 9-2). */
+static __always_inline bool has_priority_tag(struct context *ctx)
 {
-	if (!ctx->vlan_present)
-		return true;
-	return !(ctx->vlan_tci & VLAN_ID) && !bpf_skb_vlan_pop(ctx) && !ctx->vlan_present;
+	return ctx->vlan_present && !(ctx->vlan_tci & VLAN_ID);
 }
 
 /* pull makes the first bytes of the frame directly readable, between data and data_end. */

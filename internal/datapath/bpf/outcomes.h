@@ -46,7 +46,7 @@ enum outcome {
 	OUTCOME_DROP_AWAIT,    /* no connection, but a peer director may sync it soon */
 	OUTCOME_DROP_INTERNAL,  /* a map or stage is missing: a defect of ours */
 	OUTCOME_DROP_RESIZE,   /* the kernel made no room for a tunnel's or an answer's headers */
-	OUTCOME_DROP_FORGED,    /* it came from outside with the mark of hand_over.h */
+	OUTCOME_DROP_FORGED,    /* it came from outside with the mark of hand_over.h, or too many priority tags */
 	OUTCOME_DROP_DEVICE,    /* a driver refused it, after it had another outcome: refusals.bpf.c */
 	OUTCOME_DROP_WAIT,      /* its service expects a server soon; the client retransmits */
 	OUTCOME_FORWARD_FULLNAT_IN,

@@ -12,6 +12,8 @@
 /* Set while this host is MASTER of a virtual router that has a MAC of its own on the interface (use_vmac). */
 #define INGRESS_VIRTUAL (1ULL << 48)
 
+#define GROUP_MAC 1 /* the bit of a mac_word that broadcast and multicast addresses have */
+
 #define FOREIGN_BITS 8
 #define FOREIGN_TIME 1000 /* ms that a frame may take from XDP to TC */
 

@@ -4,11 +4,14 @@
  * take_from_xdp sends every frame without one down the path at TC.
  *
  * A receipt stands for a flow, because GRO merges frames between XDP and TC. If another flow overwrites it meanwhile,
- * the frame takes the path twice. No frame ever skips the path. */
+ * the frame takes the path twice. A frame must not use the receipt of another that the rules treat differently. So the
+ * flow includes the MAC, a malformed frame gets no receipt, and TC takes every frame whose ports are not in their place. */
 #pragma once
 
 #include "card.h"
+#include "chain.h"
 #include "entry.h"
+#include "hop.h"
 
 #define RECEIPT_BITS 12
 #define RECEIPT_TIME 1000 /* ms that a frame may take from XDP to TC */
@@ -47,15 +50,17 @@ static __always_inline __u64 hash_flow(__u64 addresses, __u8 protocol, __u64 por
 	return mix(addresses, (is_transport(protocol) ? ports << 8 : 0) | protocol) | 1;
 }
 
-static __always_inline __u64 hash_flow4(const struct flow4 *f)
+static __always_inline __u64 hash_flow4(const struct flow4 *f, __u64 mac)
 {
-	return hash_flow(mix(hash_seed, (__u64)f->ip.saddr << 32 | f->ip.daddr), f->ip.protocol, f->ports);
+	__u64 frame = mix(hash_seed, mac << 8 | f->ip.ihl);
+
+	return hash_flow(mix(frame, (__u64)f->ip.saddr << 32 | f->ip.daddr), f->ip.protocol, f->ports);
 }
 
-static __always_inline __u64 hash_flow6(const struct flow6 *f)
+static __always_inline __u64 hash_flow6(const struct flow6 *f, __u64 mac)
 {
 	const __u64 *half = (const __u64 *)&f->ip.saddr; /* the destination follows */
-	__u64 source = mix(mix(hash_seed, half[0]), half[1]);
+	__u64 source = mix(mix(mix(hash_seed, mac), half[0]), half[1]);
 
 	return hash_flow(mix(mix(source, half[2]), half[3]), f->ip.nexthdr, f->ports);
 }
@@ -69,34 +74,46 @@ static __always_inline struct receipt *receipt_at(__u64 hash)
 
 #ifdef HOOK_TC
 
-/* flow_of returns the hash of a frame's flow, or 0 if the path would only pass the frame on. */
-static __always_inline __u64 flow_of(struct context *ctx)
+#define NEEDS_PATH 2 /* no hash: those are odd */
+
+/* flow_of returns the hash of a frame's flow, 0 if the path would only pass the frame on, or NEEDS_PATH if no receipt
+ * can stand for it. A fragment may have one, because XDP passes none of a VIP. */
+static __always_inline __u64 flow_of(struct context *ctx, __u64 mac)
 {
 	union {
 		struct flow4 v4;
 		struct flow6 v6;
 	} __attribute__((aligned(8))) f;
 
-	if (ctx->vlan_present && ctx->vlan_tci & VLAN_ID)
+	if (has_tag(ctx))
+		return has_priority_tag(ctx) ? NEEDS_PATH : 0;
+
+	if (has_flow4(ctx->protocol)) {
+		if (read_frame(ctx, ETH_HLEN, &f.v4, sizeof(f.v4)))
+			return 0;
+		return f.v4.ip.ihl * 4 > sizeof(f.v4.ip) ? NEEDS_PATH : hash_flow4(&f.v4, mac);
+	}
+
+	if (ctx->protocol != bpf_htons(ETH_P_IPV6) || read_frame(ctx, ETH_HLEN, &f.v6, sizeof(f.v6)))
 		return 0;
-	if (has_flow4(ctx->protocol))
-		return read_frame(ctx, ETH_HLEN, &f.v4, sizeof(f.v4)) ? 0 : hash_flow4(&f.v4);
-	if (ctx->protocol == bpf_htons(ETH_P_IPV6))
-		return read_frame(ctx, ETH_HLEN, &f.v6, sizeof(f.v6)) ? 0 : hash_flow6(&f.v6);
-	return 0;
+	if (is_extension(f.v6.ip.nexthdr) && f.v6.ip.nexthdr != IPPROTO_FRAGMENT)
+		return NEEDS_PATH;
+	return hash_flow6(&f.v6, mac);
 }
 
 /* lacks_receipt reports whether a frame has yet to take the path. It blames the driver unless XDP has just written the
  * receipt's row: then the receipt may have been overwritten, or XDP has left the frame to TC. */
-__noinline int lacks_receipt(struct context *ctx)
+__noinline int lacks_receipt(struct context *ctx, __u64 mac)
 {
-	__u64 hash = flow_of(ctx);
+	__u64 hash = flow_of(ctx, mac);
 	struct receipt *r = receipt_at(hash);
 	__u32 now = now_ms();
 	struct card *card;
 
 	if (!hash || !r)
 		return false;
+	if (hash == NEEDS_PATH)
+		return true;
 	if (is_within(RECEIPT_TIME, READ(r->issued), now))
 		return READ(r->flow) != (__u32)hash;
 
@@ -126,8 +143,8 @@ static __always_inline __u64 flow_of(struct context *ctx)
 		return 0;
 	type = *(pair16 *)(data + 2 * ETH_ALEN);
 	if (has_flow4(type))
-		return hash_flow4(v4);
-	return type == bpf_htons(ETH_P_IPV6) && (void *)(v6 + 1) <= end ? hash_flow6(v6) : 0;
+		return hash_flow4(v4, mac_word(data));
+	return type == bpf_htons(ETH_P_IPV6) && (void *)(v6 + 1) <= end ? hash_flow6(v6, mac_word(data)) : 0;
 }
 
 /* issue_receipt records a frame that XDP passes, as it is then. If it is not parsed, TC takes it. */

@@ -34,6 +34,7 @@ SEC("tc")
 int take_from_xdp(struct __sk_buff *skb)
 {
 	void *data = (void *)(long)skb->data;
+	__u64 mac;
 
 	if (data + ETH_HLEN > (void *)(long)skb->data_end)
 		return TC_ACT_UNSPEC;
@@ -43,11 +44,13 @@ int take_from_xdp(struct __sk_buff *skb)
 	}
 	if (is_handed_over(data))
 		return handed_row(data) == ROW_ENTRY ? to_entry(skb) : verdict_of(send_handed(skb, data));
-	if (skb->tc_index == REPLAYED || is_refused_by_xdp(skb, mac_word(data)))
+
+	mac = mac_word(data);
+	if (skb->tc_index == REPLAYED || is_refused_by_xdp(skb, mac))
 		return to_entry(skb);
 	if (replay(skb))
 		return TC_ACT_SHOT;
-	return lacks_receipt(skb) ? to_entry(skb) : TC_ACT_UNSPEC;
+	return lacks_receipt(skb, mac) ? to_entry(skb) : TC_ACT_UNSPEC;
 }
 
 /* At the egress of all interfaces. */
