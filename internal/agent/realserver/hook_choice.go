@@ -48,9 +48,9 @@ func (c *hookChoice) wantsXDP(index int, current pins.Hook) bool {
 		return false // another program's, or what an older version had to use
 	}
 
-	// Even where XDP is no longer the best hook, it loses no packet: its partner at TC takes the rest.
+	// Where XDP is no longer the best hook, its partner at TC takes the rest, unless the driver drops it.
 	if current == pins.XDP && c.devices.IsPhysical(index) && !c.requested {
-		return true
+		return c.devices.ChooseOr(index, c.Asked) != pins.DropsLargeFrames
 	}
 
 	if c.hasDirector || c.devices.ChooseOr(index, c.Asked).Hook() != pins.XDP {

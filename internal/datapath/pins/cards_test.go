@@ -101,6 +101,25 @@ func TestDriversWithRules(t *testing.T) {
 	}
 }
 
+func TestVirtioWithLargeMTU(t *testing.T) {
+	r := newRack(t)
+	fits, large, other := r.card("eth0", "virtio_net"), r.card("eth1", "virtio_net"), r.card("eth2", "ice")
+	fits.MTU, large.MTU, other.MTU = singleBufferMTU(), singleBufferMTU()+1, 100_000
+	if got := r.devices().Choose(large.Index); got != DriverHasXDP {
+		t.Errorf("since Linux 6.3: %q", got)
+	}
+
+	r.features = nil
+	d := r.devices()
+	got := []Reason{d.Choose(fits.Index), d.Choose(large.Index), d.Choose(other.Index)}
+	if want := []Reason{DriverHasXDP, DropsLargeFrames, DriverHasXDP}; !slices.Equal(want, got) {
+		t.Errorf("before Linux 6.3: got %q, want %q", got, want)
+	}
+	if advice := d.Advise(large.Index, DropsLargeFrames, ""); len(advice.Commands) != 1 {
+		t.Errorf("the advice is %+v, want a smaller MTU", advice)
+	}
+}
+
 func TestDistrusts(t *testing.T) {
 	r := newRack(t)
 	cards := map[string]int{"vmxnet3": r.card("eth0", "vmxnet3").Index, "ice": r.card("eth1", "ice").Index}

@@ -76,6 +76,8 @@ func (d *Devices) Choose(index int) Reason {
 		return DriverUnsafe
 	case d.hidesHeaders(index):
 		return HidesHeaders
+	case d.dropsLargeFrames(index):
+		return DropsLargeFrames
 	}
 	return DriverHasXDP
 }

@@ -18,6 +18,8 @@ const (
 	// These two need half of their queues for XDP. ena says that it has no XDP until then, and above singleBufferMTU.
 	driverENA = "ena"
 	driverGVE = "gve"
+	// Before Linux 6.3, its XDP drops frames above singleBufferMTU, and it checks the MTU only when XDP is attached.
+	driverVirtio = "virtio_net"
 	// It refuses XDP with SR-IOV, and above ixgbeCPUs.
 	driverIXGBE = "ixgbe"
 )
@@ -30,7 +32,7 @@ const ixgbeCPUs = 128
 var swappingDrivers = []string{"ena", "hv_netvsc", "i40e", "igb", "ixgbe", "mlx5_core", "virtio_net", "vmxnet3"}
 
 // silentDrivers drop the frames of XDP_TX at a full queue, and raise no tracepoint. A stuck queue would go unnoticed.
-var silentDrivers = []string{"ena", "gve", "virtio_net"}
+var silentDrivers = []string{driverENA, driverGVE, driverVirtio}
 
 // singleBufferMTU returns the largest MTU whose frames fit a page, together with XDP's headroom and the kernel's own data.
 func singleBufferMTU() int { return os.Getpagesize() - 598 }
@@ -69,4 +71,10 @@ func (d *Devices) HidesFailedTX(index int) bool { return d.hasDriver(index, sile
 // hidesHeaders reports whether an interface's driver is known to keep the headers of all frames from XDP.
 func (d *Devices) hidesHeaders(index int) bool {
 	return d.ByIndex[index].Attrs().MTU > singleBufferMTU() && d.hasDriver(index, driverMLX5)
+}
+
+// dropsLargeFrames reports whether XDP would cost an interface its largest frames. The kernel that mends virtio is also
+// the first to report what drivers can do.
+func (d *Devices) dropsLargeFrames(index int) bool {
+	return d.features == nil && d.ByIndex[index].Attrs().MTU > singleBufferMTU() && d.hasDriver(index, driverVirtio)
 }

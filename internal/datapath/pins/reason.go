@@ -30,6 +30,7 @@ const (
 	XDPNotLoaded
 	HidesHeaders
 	AvoidsReset
+	DropsLargeFrames
 )
 
 var reasonTexts = map[Reason]string{
@@ -48,6 +49,8 @@ var reasonTexts = map[Reason]string{
 	XDPNotLoaded:   "the programs for XDP are not loaded",
 	HidesHeaders:   "its driver hides the headers from XDP at this MTU",
 	AvoidsReset:    "attaching XDP may reset its link",
+
+	DropsLargeFrames: "with XDP, its driver drops large frames",
 }
 
 // String returns the reason as a clause that completes "eth0 uses TC, because".
