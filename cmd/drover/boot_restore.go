@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/agent/realserver"
+	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/active"
 	"github.com/drover-lvs/drover/internal/datapath/rules"
 )
@@ -15,27 +17,54 @@ import (
 // restoreMachine restores the real server setup, data path and VIPs that `drover save --boot` has saved. The VIPs come last,
 // so that no client arrives before its service exists.
 func restoreMachine(cmd *cobra.Command, env *environment, boot bool, saved *rules.Saved) error {
-	realServer := saved.Boot.RealServer
-	if boot && isRealServer() {
-		realServer = withoutHook(realServer) // an upgrade comes here too, and must reset no link
+	if boot {
+		return errors.Join(bootRealServer(env, saved.Boot.RealServer), bootDirector(cmd, env, saved))
 	}
-	if err := runLine(env, realServer); err != nil {
+
+	if err := runLine(env, saved.Boot.RealServer); err != nil {
 		return err
 	}
 	if saved.Empty() && !saved.Boot.ForDirector() {
 		return nil
 	}
-	if !boot || !loadedAlready(env) {
-		for _, line := range saved.Boot.Load {
-			if err := runLine(env, line); err != nil {
-				return err
-			}
-		}
-		if err := restoreRules(cmd, env, saved); err != nil {
+
+	for _, line := range saved.Boot.Load {
+		if err := runLine(env, line); err != nil {
 			return err
 		}
 	}
+	if err := restoreRules(cmd, env, saved.Text()); err != nil {
+		return err
+	}
 	return saved.Boot.AddVIPs()
+}
+
+func bootRealServer(env *environment, line []string) error {
+	if isRealServer() {
+		line = withoutHook(line) // an upgrade comes here too, and must reset no link
+	}
+	return runLine(env, line)
+}
+
+// bootDirector restores the data path, the rules and the VIPs. An interface or a VIP that fails holds up nothing else.
+func bootDirector(cmd *cobra.Command, env *environment, saved *rules.Saved) error {
+	if saved.Empty() && !saved.Boot.ForDirector() {
+		return nil
+	}
+	if loadedAlready(env) {
+		return saved.Boot.AddVIPs()
+	}
+
+	failures := loadAtBoot(cmd.Context(), env, saved.Boot.Load)
+	text, leftOut := saved.TextAtBoot()
+	if err := restoreRules(cmd, env, text); err != nil {
+		// An empty data path would look healthy, and the next restore would leave it as it is.
+		if left := active.Unload(); !errors.Is(left, datapath.ErrNotLoaded) {
+			err = errors.Join(err, left)
+		}
+		return errors.Join(failures, err)
+	}
+	return errors.Join(failures, leftOut, saved.Boot.AddVIPs())
 }
 
 // loadedAlready reports whether a data path is loaded. If so, it tells the user that it stays unchanged.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/active"
-	"github.com/drover-lvs/drover/internal/datapath/admin"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/net/syncdaemon"
 )
@@ -28,9 +27,7 @@ func newDatapathCommand(env *environment) *cobra.Command {
 }
 
 func newDatapathLoad(env *environment) *cobra.Command {
-	var options datapath.Options
-	var hook hookFlags
-	var kind kindFlag
+	var flags datapathFlags
 	cmd := &cobra.Command{
 		Use:   "load",
 		Short: "Attach the data path to network interfaces",
@@ -57,33 +54,19 @@ ip_vs, which needs no interfaces. --data-path chooses by hand. The choice holds
 after an unload and a reboot, until you choose again.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			var err error
-			if options.Hook, err = hook.chosen(); err != nil {
-				return err
-			}
-			choice, err := kind.choose()
+			options, err := flags.options()
 			if err != nil {
 				return err
 			}
-			loaded, err := active.Load(choice, options)
+
+			loaded, err := loadDatapath(env, flags.kind, options)
 			if err != nil {
 				return err
 			}
-			for _, warning := range loaded.Warnings {
-				fmt.Fprintf(env.stderr, "drover: warning: %s\n", warning)
-			}
-			if loaded.Instead != "" {
-				return newPrinter(env).printf("The data path is %s.\n", loaded.Instead)
-			}
-			admin.WarnBypassed(cmd.Context(), env.stderr)
-			return printLoaded(newPrinter(env), loaded)
+			return reportLoaded(cmd.Context(), env, loaded)
 		},
 	}
-	flags := cmd.Flags()
-	flags.StringSliceVarP(&options.Interfaces, "interface", "i", nil, "interface to attach to; may be repeated")
-	flags.Uint32Var(&options.Connections, "connections", 0, "capacity of the connection table (default 1,048,576)")
-	hook.addTo(flags)
-	kind.addTo(flags)
+	flags.addTo(cmd.Flags())
 	return cmd
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -51,7 +52,7 @@ With --boot, as in the units, a data path that is already loaded stays as it is.
 			if boot && loadedAlready(env) {
 				return nil
 			}
-			return restoreRules(cmd, env, saved)
+			return restoreRules(cmd, env, saved.Text())
 		},
 	}
 	cmd.Flags().BoolVar(&boot, "boot", false, "leave a data path that is loaded already as it is")
@@ -59,9 +60,8 @@ With --boot, as in the units, a data path that is already loaded stays as it is.
 }
 
 // restoreRules loads the data path if there is none, and unloads it again if the rules are refused.
-func restoreRules(cmd *cobra.Command, env *environment, saved *rules.Saved) error {
-	text := saved.Text()
-	if saved.Empty() { // only with --boot, where there is no table to lose
+func restoreRules(cmd *cobra.Command, env *environment, text rules.SavedText) error {
+	if strings.TrimSpace(text.Text) == "" { // only with --boot, where there is no table to lose
 		text.Text = rules.Defaults
 	}
 	err := change(cmd, env, api.Restore, text)

@@ -147,7 +147,7 @@ func (f folder) enrol(r roster, o Options, devices *pins.Devices, attached iface
 	r.add(attached.interfaces(devices)...)
 	for _, name := range pins.NamesOrDefault(o.Interfaces) {
 		if o.Await && devices.IndexOf(name) == 0 {
-			r.Interfaces[name] = member{}
+			r.expect(name, o.Hook)
 		}
 	}
 	return f.writeRoster(r)

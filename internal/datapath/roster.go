@@ -61,6 +61,40 @@ func (r roster) add(interfaces ...Interface) {
 	}
 }
 
+// expect adds an interface that has no hook yet.
+func (r roster) expect(name string, hook pins.Hook) {
+	if hook == pins.Auto {
+		hook = ""
+	}
+	r.Interfaces[name] = member{Hook: hook}
+}
+
+// Expect records that these interfaces should have these hooks, and attaches none. Reconcile tries that, and until it
+// succeeds, status reports them.
+func Expect(hooks map[string]pins.Hook) error {
+	return withFolder(func(f folder) error {
+		unlock, err := f.lockLoaded()
+		if err != nil {
+			return err
+		}
+		defer unlock()
+
+		devices, attached, err := f.ifaceHooks()
+		if err != nil {
+			return err
+		}
+		r, _, err := f.readRoster(devices, attached)
+		if err != nil {
+			return err
+		}
+
+		for name, hook := range hooks {
+			r.expect(name, hook)
+		}
+		return f.writeRoster(r)
+	})
+}
+
 func (r roster) equal(other roster) bool {
 	return r.Auto == other.Auto && maps.Equal(r.Interfaces, other.Interfaces)
 }

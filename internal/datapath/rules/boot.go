@@ -47,14 +47,38 @@ func (b *Boot) read(words []string) (taken bool, err error) {
 	return true, nil
 }
 
-// AddVIPs puts the VIPs on their interfaces.
-func (b *Boot) AddVIPs() error {
-	for _, vip := range b.vips {
-		if err := vip.add(); err != nil {
-			return err
+// TextAtBoot is Text without the access and mark rules of interfaces that don't exist, for which Restore would
+// refuse all. The error names each rule that is left out.
+func (s *Saved) TextAtBoot() (_ SavedText, leftOut error) {
+	var text strings.Builder
+	position := 0
+	for line := range strings.Lines(s.text.String()) {
+		if line != "\n" {
+			name := s.interfaces[position]
+			position++
+
+			if name != "" && !exists(name) {
+				rule := strings.TrimSpace(line)
+				leftOut = errors.Join(leftOut, fmt.Errorf("a rule is left out: once %s exists, run drover %s", name, rule))
+				line = "\n"
+			}
 		}
+		text.WriteString(line)
 	}
-	return refreshDevices()
+	return SavedText{text.String(), s.name}, leftOut
+}
+
+func exists(name string) bool {
+	_, err := datapath.InterfaceByName(name)
+	return err == nil
+}
+
+// AddVIPs puts the VIPs on their interfaces. It goes on after one that fails.
+func (b *Boot) AddVIPs() (err error) {
+	for _, vip := range b.vips {
+		err = errors.Join(err, vip.add())
+	}
+	return errors.Join(err, refreshDevices())
 }
 
 // A bootVIP is an address to add to an interface once the services are restored.

@@ -50,6 +50,7 @@ func (savedAccess) read(s *Saved, words []string) (func(*restoration) error, err
 		if err != nil {
 			return nil, err
 		}
+		s.interfaces[s.rules] = rule.Interface
 		return nil, s.access.add(rule)
 	}
 	var rate string

@@ -50,6 +50,7 @@ func (savedMarks) read(s *Saved, words []string) (func(*restoration) error, erro
 	if err != nil {
 		return nil, err
 	}
+	s.interfaces[s.rules] = rule.Interface
 	return func(r *restoration) error {
 		r.marks = append(r.marks, rule)
 		return r.table.CheckMarks(r.marks)
