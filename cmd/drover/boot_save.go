@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/director"
 	"github.com/drover-lvs/drover/internal/director/pools"
 	"github.com/drover-lvs/drover/internal/sys/atomicfile"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // savedFolder holds the files that systemd units restore at boot: director.saved and realserver.saved.
@@ -119,7 +120,18 @@ func realserverForBoot() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []byte(bootHeading + "\nrealserver up " + strings.Join(realserverWords(cfg), " ") + "\n"), nil
+	return []byte(bootHeading + "\n" + realserverLine(cfg) + "\n"), nil
+}
+
+// realserverLine returns the command that results in cfg. Only the names of interfaces can need quotes.
+func realserverLine(cfg realserver.Config) string {
+	words := realserverWords(cfg)
+	for at := 1; at < len(words); at++ {
+		if words[at-1] == "--interface" {
+			words[at] = shell.Quote(words[at])
+		}
+	}
+	return "realserver up " + strings.Join(words, " ")
 }
 
 // realserverWords returns the flags of `drover realserver up` that result in cfg.
@@ -144,7 +156,7 @@ func realserverWords(cfg realserver.Config) []string {
 		words = append(words, "--source", source.String())
 	}
 	for _, name := range cfg.Interfaces {
-		words = append(words, "--interface", name)
+		words = append(words, "--interface", rules.InterfaceValue(name))
 	}
 	switch {
 	case cfg.ClampMSS && cfg.MSS > 0:

@@ -2,7 +2,11 @@ package main
 
 import (
 	"context"
+	"encoding/csv"
 	"fmt"
+	"net"
+	"slices"
+	"strings"
 
 	"github.com/spf13/pflag"
 
@@ -20,7 +24,7 @@ type datapathFlags struct {
 }
 
 func (f *datapathFlags) addTo(flags *pflag.FlagSet) {
-	flags.StringSliceVarP(&f.interfaces, "interface", "i", nil, "interface to attach to; may be repeated")
+	flags.StringArrayVarP(&f.interfaces, "interface", "i", nil, "interface to attach to; may be repeated")
 	flags.Uint32Var(&f.connections, "connections", 0, "capacity of the connection table (default 1,048,576)")
 	f.hook.addTo(flags)
 	f.kind.addTo(flags)
@@ -28,7 +32,37 @@ func (f *datapathFlags) addTo(flags *pflag.FlagSet) {
 
 func (f *datapathFlags) options() (datapath.Options, error) {
 	hook, err := f.hook.chosen()
-	return datapath.Options{Interfaces: f.interfaces, Connections: f.connections, Hook: hook}, err
+	if err != nil {
+		return datapath.Options{}, err
+	}
+
+	var names []string
+	for _, value := range f.interfaces {
+		names = append(names, splitInterfaces(value)...)
+	}
+	if hook != "" && len(f.interfaces) > 0 && len(names) == 0 { // most likely a script's variable is not set
+		return datapath.Options{}, usageError("--interface is empty: name one, or leave the flag out to move all interfaces")
+	}
+	return datapath.Options{Interfaces: names, Connections: f.connections, Hook: hook}, nil
+}
+
+// splitInterfaces returns the names in one value of --interface. Commas and line ends separate them, and double
+// quotes protect one, as in CSV. A name may have commas and quotes itself, so the value stays whole if such an
+// interface exists.
+func splitInterfaces(value string) []string {
+	if strings.ContainsAny(value, `,"`) {
+		if _, err := net.InterfaceByName(value); err == nil {
+			return []string{value}
+		}
+	}
+
+	reader := csv.NewReader(strings.NewReader(value))
+	reader.FieldsPerRecord = -1
+	lines, err := reader.ReadAll()
+	if err != nil {
+		return []string{value}
+	}
+	return slices.Concat(lines...)
 }
 
 // loadDatapath loads the data path, or attaches it to more interfaces, and prints the warnings.

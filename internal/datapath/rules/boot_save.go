@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/active"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // SaveForBoot returns the lines that recreate the manually configured part of the data path. It leaves out the servers
@@ -45,7 +46,7 @@ func loadLines(s *datapath.Status) string {
 		if i.Asked {
 			hook = " --hook " + string(i.Hook)
 		}
-		named[hook] += " --interface " + i.Name
+		named[hook] += " --interface " + shell.Quote(InterfaceValue(i.Name))
 	}
 	if len(named) == 0 {
 		named[""] = ""
@@ -59,6 +60,22 @@ func loadLines(s *datapath.Status) string {
 		lines.WriteString("datapath load" + named[hook] + size + hook + "\n")
 	}
 	return lines.String()
+}
+
+// InterfaceValue returns the value of a flag --interface that names just this interface. The flag takes a list, as CSV.
+func InterfaceValue(name string) string {
+	if !strings.ContainsAny(name, `,"`) {
+		return name
+	}
+	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
+}
+
+// deviceWord quotes a name only if it has quotes, because the package's removal reads a VIP's line without undoing any.
+func deviceWord(name string) string {
+	if !strings.ContainsAny(name, `'"`) {
+		return name
+	}
+	return shell.Quote(name)
 }
 
 // A manualTable shows only the services, servers and standby VIPs that were configured by hand. The director recreates
@@ -135,7 +152,7 @@ func addressLines(vips map[netip.Addr]bool) ([]string, error) {
 		for _, a := range addresses {
 			ip, _ := netip.AddrFromSlice(a.IP)
 			if ones, bits := a.Mask.Size(); ones == bits && vips[ip.Unmap()] {
-				lines = append(lines, "ip address add "+a.IPNet.String()+" dev "+link.Attrs().Name)
+				lines = append(lines, "ip address add "+a.IPNet.String()+" dev "+deviceWord(link.Attrs().Name))
 			}
 		}
 	}

@@ -80,6 +80,9 @@ func (s *Saved) Empty() bool { return s.rules == 0 }
 // oddName matches what may be part of an interface's name, which "drover save" writes without quotes.
 var oddName = lazy.Compile(`^[^#]*(\\|\s#\S)`)
 
+// quotedName matches a line in which "drover save --boot" has quoted an interface's name.
+var quotedName = lazy.Compile(` (--interface|dev) '`)
+
 func (s *Saved) readLine(number int, line string) error {
 	if err := input.CheckLine(line); err != nil {
 		return err
@@ -88,7 +91,8 @@ func (s *Saved) readLine(number int, line string) error {
 	if len(words) == 0 || strings.HasPrefix(words[0], "#") {
 		return nil
 	}
-	if typed, err := shell.Split(line); err == nil && words[0] != "acl" && !oddName.MatchString(line) { // acl splits its own lines
+	hasBareName := oddName.MatchString(line) && !quotedName.MatchString(line)
+	if typed, err := shell.Split(line); err == nil && words[0] != "acl" && !hasBareName { // acl splits its own lines
 		words = typed
 	}
 	if taken, err := s.Boot.read(words); taken {
