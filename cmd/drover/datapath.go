@@ -59,6 +59,7 @@ after an unload and a reboot, until you choose again.`,
 				return err
 			}
 
+			warnOfCardNotes(env)
 			loaded, err := loadDatapath(env, flags.kind, options)
 			if err != nil {
 				return err
@@ -80,11 +81,20 @@ func newDatapathUnload(env *environment) *cobra.Command {
 			if err != nil {
 				return err
 			}
+
+			warnOfCardNotes(env)
 			if err := errors.Join(host.StopAll(), active.Unload()); err != nil {
 				return notLoaded(err)
 			}
 			return newPrinter(env).printf("The data path is unloaded.\n")
 		},
+	}
+}
+
+func warnOfCardNotes(env *environment) {
+	if path := datapath.DamagedCardNotes(); path != "" {
+		fmt.Fprintf(env.stderr, "drover: warning: %s is damaged; you may delete it.\n"+
+			"  An unload leaves LRO off: \"ethtool -K CARD lro on\" turns it on again.\n", path)
 	}
 }
 

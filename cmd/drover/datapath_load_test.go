@@ -1,12 +1,14 @@
 package main
 
 import (
+	"os"
 	"strings"
 	"testing"
 
 	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/internal/agent/realserver"
+	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/datapath/rules"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
@@ -64,4 +66,19 @@ func TestRealserverLineWithOddNames(t *testing.T) {
 	up := newRealserverUp(&environment{})
 	must.NoError(t, up.ParseFlags(saved.Boot.RealServer[2:]))
 	check(t, "interfaces", names, must.Get(up.Flags().GetStringSlice("interface")))
+}
+
+func TestDamagedCardNotes(t *testing.T) {
+	bootedHost(t, "eth0")
+	links.AddAddress(t, "eth0", "192.0.2.1/24")
+	status, _, stderr := runDrover("datapath", "load", "-i", "eth0", "--connections", "4096")
+	check(t, stderr, 0, status)
+
+	path := must.Get(pins.Own(pins.Director)).CardsPath()
+	for _, row := range []struct{ command, text string }{{"status", ""}, {"load", `{"had_lro":{"2`}, {"unload", ""}} {
+		must.NoError(t, os.WriteFile(path, []byte(row.text), 0o600))
+		status, _, stderr := runDrover("datapath", row.command)
+		check(t, row.command, 0, status)
+		wantTexts(t, stderr, "warning: "+path+" is damaged")
+	}
 }

@@ -27,6 +27,8 @@ counter even at zero. Use --all=false for the short form there.`,
 			if err != nil {
 				return notLoaded(err)
 			}
+			warnOfCardNotes(env)
+
 			if !cmd.Flags().Changed("all") {
 				file, ok := env.stdout.(*os.File)
 				all = !ok || !isTerminal(int(file.Fd()))

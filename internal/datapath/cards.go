@@ -16,11 +16,13 @@ import (
 type cardNotes struct {
 	HadLRO   map[int]bool   `json:"had_lro,omitempty"`  // the cards whose LRO it has turned off
 	Refusals map[int]string `json:"refusals,omitempty"` // what a driver said when it refused XDP
+
+	damaged bool // the file has no notes that can be read
 }
 
 func (n cardNotes) hadLRO() []int { return slices.Sorted(maps.Keys(n.HadLRO)) }
 
-// readCardNotes returns the notes. Versions before 0.5.0 leave none.
+// readCardNotes returns the notes. Versions before 0.5.0 leave none, and a damaged file counts as none.
 func (f folder) readCardNotes() (cardNotes, error) {
 	notes := cardNotes{HadLRO: map[int]bool{}, Refusals: map[int]string{}}
 	if err := pins.RefuseShared(pins.StateFolder()); err != nil {
@@ -31,13 +33,27 @@ func (f folder) readCardNotes() (cardNotes, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return notes, nil
 	}
-	if err == nil {
-		err = json.Unmarshal(text, &notes)
-	}
 	if err != nil {
 		return notes, fmt.Errorf("read the notes about cards in %s: %w", f.CardsPath(), err)
 	}
+
+	var stored cardNotes
+	notes.damaged = json.Unmarshal(text, &stored) != nil
+	maps.Copy(notes.HadLRO, stored.HadLRO)
+	maps.Copy(notes.Refusals, stored.Refusals)
 	return notes, nil
+}
+
+// DamagedCardNotes returns the path of the loaded data path's notes about cards if they are damaged, or else "".
+func DamagedCardNotes() (path string) {
+	_ = withFolder(func(f folder) error { // the caller's own work meets any other error
+		notes, err := f.readCardNotes()
+		if notes.damaged {
+			path = f.CardsPath()
+		}
+		return err
+	})
+	return path
 }
 
 // editCardNotes changes the notes. The caller holds the lock.
