@@ -75,6 +75,7 @@ ip address add 192.0.2.100/32 dev eth0
 	wantTexts(t, stderr, `interface "wan" does not exist`, "add 192.0.2.101/32 to wan",
 		"once wan exists, run drover acl add deny 203.0.113.1 --in wan", "run drover mark add --mark 1 --in wan")
 	wantHooks(t, "eth0:tc", 1)
+	check(t, "missing", []string{"wan"}, must.Get(datapath.ReadStatus()).Missing)
 
 	_, rules, _ := runDrover("save")
 	wantTexts(t, rules, "-A -t 192.0.2.100:80", "deny 203.0.113.2", "mark add --mark 2")

@@ -81,6 +81,10 @@ func directorForBoot(ctx context.Context, env *environment) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	for _, name := range loaded.Missing {
+		fmt.Fprintf(env.stderr, "drover: warning: %s is missing, so it is not saved\n", name)
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	var routers []netip.Addr

@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/admin"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // hookFlags holds --hook, which chooses XDP or TC, and the older flags that it replaces.
@@ -115,7 +116,7 @@ func noteRows(s *datapath.Status) [][]cell {
 		}
 	}
 	for _, name := range s.OtherVLANs {
-		notes = append(notes, fmt.Sprintf("VLAN %s is not balanced: run drover datapath load -i %[1]s", name))
+		notes = append(notes, fmt.Sprintf("VLAN %s is not balanced: run drover datapath load -i %s", name, shell.Quote(name)))
 	}
 	return labelledRows("notes", notes)
 }

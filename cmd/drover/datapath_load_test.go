@@ -56,6 +56,11 @@ ip address add 192.0.2.100/32 dev "c'd'"
 	check(t, stderr, 0, status)
 	wantTexts(t, stderr, `interface "a,b" does not exist`)
 	wantHooks(t, strings.Replace(hooks, "a,b:tc ", "", 1), 1)
+
+	var warnings strings.Builder
+	_, err = directorForBoot(t.Context(), &environment{stderr: &warnings, getenv: func(string) string { return "" }})
+	must.NoError(t, err)
+	wantTexts(t, warnings.String(), "a,b is missing, so it is not saved")
 }
 
 func TestRealserverLineWithOddNames(t *testing.T) {

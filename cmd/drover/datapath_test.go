@@ -20,7 +20,7 @@ var fullStatus = &datapath.Status{
 		{Name: "eth0", Index: 2, Mode: "native", Hook: "xdp", Why: "its driver has XDP"},
 		{Name: "eth1.100", Index: 13, Mode: "generic", Hook: "tc", Why: "it is a virtual device"},
 	},
-	Deleted:  1,
+	Missing:  []string{"wan"},
 	Programs: []datapath.ProgramStatus{{Name: "director", ID: 1234, Tag: "0123456789abcdef", VerifiedInstructions: 12345, RunCount: 7}, {Name: "icmp", ID: 9, Tag: "f"}},
 	Maps:     []datapath.MapStatus{{Name: "entries", Type: "Array", Entries: 3, MaxEntries: 1 << 20, Bytes: 64 << 20}, {Name: "services", Type: "Hash", Entries: 1, MaxEntries: 4096, Bytes: 1536}},
 	HasPair:  true, MemoryBytes: 96 << 20, Connections: 12345, Capacity: 1 << 20,
@@ -33,8 +33,8 @@ var fullStatus = &datapath.Status{
 }
 
 const fullStatusText = `Data path: 1 problem
-  ! an interface is missing: bring it back, or run drover datapath load if it is
-    gone for good
+  ! wan is missing: bring it back, or run drover datapath load if it is gone for
+    good
   network namespace  cookie 4097
   programs           this version
   connections        12,345 of 1,048,576 (1.2 %)
@@ -184,7 +184,7 @@ func TestNotLoaded(t *testing.T) {
 
 func TestPrintShortStatus(t *testing.T) {
 	s := *fullStatus
-	s.Interfaces, s.Deleted, s.Connections = s.Interfaces[:1], 0, 1_000_000
+	s.Interfaces, s.Missing, s.Connections = s.Interfaces[:1], nil, 1_000_000
 	s.Shared = []datapath.SharedHook{{Interface: "eth0", After: []string{"cil_from_netdev", "\x1b[2J"}}}
 	s.OtherVLANs = []string{"eth0.7"}
 	s.Refusals = []datapath.Refusal{{Interface: "eth1", Reason: "it was down", Packets: 2}}
@@ -272,4 +272,11 @@ To give eth1 XDP, which may reset its link
 	if diff := cmp.Diff(want, text.String()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
+}
+
+func TestAdviceQuotesNames(t *testing.T) {
+	var text strings.Builder
+	s := datapath.Status{Down: []string{"x;y"}, OtherVLANs: []string{"v;7"}}
+	must.NoError(t, printShortStatus(&printer{w: &text}, &s))
+	wantTexts(t, text.String(), "ip link set 'x;y' up", "load -i 'v;7'")
 }

@@ -38,7 +38,8 @@ func (f folder) addInterfaces(s *Status) error {
 		return err
 	}
 	r = r.followed(devices, attached)
-	s.Deleted = len(r.missing(devices))
+	s.Missing = r.missing(devices)
+	s.Deleted = len(s.Missing)
 	s.LRO = namesWithLRO(devices, attached)
 	s.addUnattached(r, attached, devices)
 	if err := f.addAdvice(s.Interfaces, attached, devices); err != nil {

@@ -1,6 +1,10 @@
 package datapath
 
-import "net"
+import (
+	"net"
+
+	sh "github.com/drover-lvs/drover/internal/text/shell"
+)
 
 // Problems describes what is currently wrong with the data path, and what to do about each problem. Dropped
 // packets alone are not a problem: the counters don't say when they grew, and many drops are intended.
@@ -8,11 +12,12 @@ func (s *Status) Problems() []string {
 	var found []string
 	if len(s.Interfaces) == 0 && !s.Hookless {
 		found = append(found, "it is attached to no interface: run drover datapath load")
-	} else if s.Deleted > 0 {
-		found = append(found, "an interface is missing: bring it back, or run drover datapath load if it is gone for good")
+	}
+	for _, name := range s.Missing {
+		found = append(found, name+" is missing: bring it back, or run drover datapath load if it is gone for good")
 	}
 	for _, name := range s.Down {
-		found = append(found, name+" is down: check its cable, or run ip link set "+name+" up")
+		found = append(found, name+" is down: check its cable, or run "+sh.Quote("ip", "link", "set", name, "up"))
 	}
 	for _, name := range s.Detached {
 		found = append(found, name+" has lost its hook: run drover datapath load")

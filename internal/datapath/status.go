@@ -22,6 +22,7 @@ type Status struct {
 	Down        []string        `json:"down,omitempty"`        // interfaces that are down or have no carrier
 	Detached    []string        `json:"detached,omitempty"`    // interfaces whose hook was removed
 	Deleted     int             `json:"deleted,omitempty"`     // attached interfaces that no longer exist
+	Missing     []string        `json:"missing,omitempty"`     // the names of the deleted interfaces
 	Excess      []string        `json:"excess,omitempty"`      // interfaces without a hook, because too many have one
 	LRO         []string        `json:"lro,omitempty"`         // cards that have LRO on
 	NeedTC      []Interface     `json:"need_tc,omitempty"`     // interfaces that use XDP and no longer suit it

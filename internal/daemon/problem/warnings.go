@@ -11,8 +11,11 @@ var warnings = []Kind{
 	},
 	{
 		DeviceDeleted, status.Warning, AnyDirector,
-		Text{"An interface of the data path is missing", "", `bring it back, or run "drover datapath load" on $director if it is gone for good`},
-		Text{"数据面缺少一个接口", "", `请恢复该接口；若不再使用，请在 $director 上运行 "drover datapath load"`},
+		Text{
+			"The interface $interface of the data path is missing", "",
+			`bring it back, or run "drover datapath load" on $director if it is gone for good`,
+		},
+		Text{"数据面缺少接口 $interface", "", `请恢复该接口；若不再使用，请在 $director 上运行 "drover datapath load"`},
 	},
 	{
 		LROIsOn, status.Warning, AnyDirector,

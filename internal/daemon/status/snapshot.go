@@ -72,6 +72,7 @@ type DataPath struct {
 type Hooks struct {
 	Lost    []string `json:"lost,omitempty"`    // interfaces whose hook has been removed
 	Deleted int      `json:"deleted,omitempty"` // attached interfaces that no longer exist
+	Missing []string `json:"missing,omitempty"` // the names of the deleted interfaces
 	Error   string   `json:"error,omitempty"`   // why the data path does not work on any interface
 	LRO     []string `json:"lro,omitempty"`     // cards that have LRO on
 	// the address families whose NAT replies are dropped, because this host has no default route

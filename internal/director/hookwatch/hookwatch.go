@@ -105,7 +105,9 @@ func faultsOf(h *datapath.Health, n *needs) *status.Hooks {
 	case h == nil:
 		return &status.Hooks{}
 	}
-	faults := &status.Hooks{Lost: slices.Sorted(maps.Keys(h.Unhooked)), Deleted: len(h.Missing), LRO: h.LRO}
+	faults := &status.Hooks{
+		Lost: slices.Sorted(maps.Keys(h.Unhooked)), Deleted: len(h.Missing), Missing: h.Missing, LRO: h.LRO,
+	}
 	if h.Sysctls != nil {
 		faults.Error = h.Sysctls.Error()
 	}

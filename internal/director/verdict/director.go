@@ -36,8 +36,11 @@ func (j *judge) director() {
 	for _, family := range j.Hooks.NoDefaultRoute {
 		j.add(problem.NoDefaultRoute, unknown, status.Values{"family": family})
 	}
-	if j.Hooks.Deleted > 0 {
-		j.add(problem.DeviceDeleted, unknown, nil)
+	for _, name := range j.Hooks.Missing {
+		j.add(problem.DeviceDeleted, unknown, status.Values{"interface": name})
+	}
+	if j.Hooks.Deleted > 0 && len(j.Hooks.Missing) == 0 { // versions before 0.5.0 only count them
+		j.add(problem.DeviceDeleted, unknown, status.Values{"interface": "?"})
 	}
 	for _, name := range j.Hooks.LRO {
 		j.add(problem.LROIsOn, unknown, status.Values{"interface": name})

@@ -111,6 +111,10 @@ var cases = []struct {
 	}, "critical datapath_frozen mass_failure bfd_down part_failed reload_refused state_unsaved vrrp_stands_back sync_off", ""},
 	{"no data path", func(s site) { s.Hooks.Error = "the data path is not loaded" }, "critical not_forwarding", ""},
 	{"no default route", func(s site) { s.Hooks.NoDefaultRoute = []string{"IPv4"} }, "warning no_default_route", ""},
+	{
+		"missing interfaces", func(s site) { s.Hooks = status.Hooks{Deleted: 2, Missing: []string{"a", "b"}} },
+		"warning interface_deleted interface_deleted", "",
+	},
 	{"hooks", func(s site) { s.Hooks = status.Hooks{Lost: []string{"eth0"}, Deleted: 1} }, "critical hook_lost interface_deleted", ""},
 	{"a route fails", func(s site) { s.SetupErrors = []status.SetupError{{Instance: "VI_1", Error: "add route"}} }, "critical setup_failed", ""},
 	{"a route has just failed", func(s site) { s.SetupErrors = []status.SetupError{{Since: s.At}} }, "ok", ""},
