@@ -47,9 +47,19 @@ func printLoaded(p *printer, loaded *datapath.Loaded) error {
 	if loaded.Already && !loaded.Changed {
 		verb = "was already attached to"
 	}
-	err := p.printf("The data path %s %s.\n", verb, orNone(admin.InterfaceNames(loaded.Interfaces)))
+
+	summary := fmt.Sprintf("The data path %s %s.", verb, orNone(admin.InterfaceNames(loaded.Interfaces)))
+	if p.terminal && columnsOf(summary) > helpWidth { // the lines below name them
+		summary = fmt.Sprintf("The data path %s %s.", verb, plural(len(loaded.Interfaces), "interface"))
+	}
+
+	err := p.printf("%s\n", summary)
 	for _, i := range loaded.Interfaces {
-		err = errors.Join(err, p.printf("  %s\n", hookText(i)))
+		if p.terminal {
+			err = errors.Join(err, p.paragraph(plain, "  "+hookText(i), "  "))
+		} else {
+			err = errors.Join(err, p.printf("  %s\n", hookText(i)))
+		}
 	}
 
 	unchosen := slices.DeleteFunc(slices.Clone(loaded.Interfaces), func(i datapath.Interface) bool { return i.Asked })

@@ -15,10 +15,10 @@ func printStatus(p *printer, s *datapath.Status) error {
 		title string
 		rows  [][]cell
 	}{
-		{"Interfaces", interfaceRows(s.Interfaces)},
+		{"Interfaces", p.foldOnTerminal(interfaceRows(s.Interfaces))},
 		{"Programs", programRows(s.Programs)},
 		{"Maps", mapRows(s.Maps)},
-		{"Packets", counterRows(s.Counters)},
+		{"Packets", p.foldOnTerminal(counterRows(s.Counters))},
 	}
 	if err := errors.Join(printDatapathVerdict(p, s), p.table(foldLastCells(append(summaryRows(s), noteRows(s)...)))); err != nil {
 		return err
@@ -32,6 +32,14 @@ func printStatus(p *printer, s *datapath.Status) error {
 		}
 	}
 	return errors.Join(printRefusals(p, s.Refusals), printRemedies(p, s.Interfaces))
+}
+
+// foldOnTerminal is foldLastCells for a table that scripts read row by row.
+func (p *printer) foldOnTerminal(rows [][]cell) [][]cell {
+	if !p.terminal {
+		return rows
+	}
+	return foldLastCells(rows)
 }
 
 func printRefusals(p *printer, refusals []datapath.Refusal) error {

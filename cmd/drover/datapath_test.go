@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -279,4 +280,26 @@ func TestAdviceQuotesNames(t *testing.T) {
 	s := datapath.Status{Down: []string{"x;y"}, OtherVLANs: []string{"v;7"}}
 	must.NoError(t, printShortStatus(&printer{w: &text}, &s))
 	wantTexts(t, text.String(), "ip link set 'x;y' up", "load -i 'v;7'")
+}
+
+// TestLongLinesOfInterfaces: a terminal gets 80 columns, and a script gets each row on one line.
+func TestLongLinesOfInterfaces(t *testing.T) {
+	s := *fullStatus
+	why := strings.Repeat("it waits ", 10) + "long"
+	s.Interfaces = slices.Repeat([]datapath.Interface{{Name: "eth0", Index: 2, Mode: "generic", Hook: "tc", Why: why}}, 9)
+	s.Counters = []datapath.Counter{{Name: "fragment", Verdict: "hold", Help: why}}
+	output := func(terminal bool) string {
+		var text strings.Builder
+		p := &printer{w: &text, terminal: terminal}
+		must.NoError(t, errors.Join(printStatus(p, &s), printLoaded(p, &datapath.Loaded{Interfaces: s.Interfaces})))
+		return text.String()
+	}
+
+	for line := range strings.SplitSeq(output(true), "\n") {
+		if len(line) > helpWidth {
+			t.Errorf("too wide: %s", line)
+		}
+	}
+	wantTexts(t, output(true), "is attached to 9 interfaces.")
+	wantTexts(t, output(false), "TC    "+why, "0  "+why, "uses TC: "+why, strings.Repeat("eth0 (TC), ", 8))
 }

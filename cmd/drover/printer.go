@@ -28,15 +28,17 @@ const (
 
 // printer writes output for people: in colour on a terminal, and plain into a pipe.
 type printer struct {
-	w     io.Writer
-	color bool
+	w        io.Writer
+	color    bool
+	terminal bool // lines that a script would read whole may be folded
 }
 
 // newPrinter returns a printer for stdout. It uses colours on a terminal, unless NO_COLOR is set (no-color.org).
 func newPrinter(env *environment) *printer {
 	file, ok := env.stdout.(*os.File)
-	color := ok && env.getenv("NO_COLOR") == "" && env.getenv("TERM") != "dumb" && isTerminal(int(file.Fd()))
-	return &printer{w: env.stdout, color: color}
+	terminal := ok && isTerminal(int(file.Fd()))
+	color := terminal && env.getenv("NO_COLOR") == "" && env.getenv("TERM") != "dumb"
+	return &printer{w: env.stdout, color: color, terminal: terminal}
 }
 
 func isTerminal(fd int) bool {
