@@ -229,8 +229,9 @@ func TestAdvise(t *testing.T) {
 				r.features[card.Index], card.MTU, r.queues.Combined = 0, 9001, 8
 			},
 			want: Advice{
-				"its MTU is above 3498; XDP needs half of the queues of eth0",
-				[]string{"ip link set eth0 mtu 3498", "ethtool -L eth0 combined 4"}, Auto,
+				Detail:   "its MTU is above 3498; XDP needs half of the queues of eth0",
+				Commands: []string{"ip link set eth0 mtu 3498", "ethtool -L eth0 combined 4"},
+				Then:     Auto,
 			},
 		},
 		{
