@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
+	"github.com/drover-lvs/drover/internal/datapath/rules"
 )
 
 // A bootLoader runs the lines "datapath load" of a saved file. Nobody is there at boot to correct a line,
@@ -18,20 +19,25 @@ import (
 type bootLoader struct {
 	env      *environment
 	loaded   *datapath.Loaded     // the result of the last load that worked
-	unhooked map[string]pins.Hook // the interfaces that failed, with the hooks that they asked for
+	unhooked map[string]pins.Hook // the interfaces to await, with the hooks that they asked for
 	failures []error
 }
 
 // loadAtBoot runs the lines, and returns an error for each part of them that failed.
-func loadAtBoot(ctx context.Context, env *environment, lines [][]string) error {
+func loadAtBoot(ctx context.Context, env *environment, saved *rules.Saved) error {
 	b := bootLoader{env: env, unhooked: map[string]pins.Hook{}}
-	for _, line := range lines {
+	for _, name := range saved.MissingInterfaces() { // a rule may name only an interface that exists or is awaited
+		b.unhooked[name] = ""
+	}
+
+	for _, line := range saved.Boot.Load {
 		if err := b.runLine(line); err != nil {
 			b.failures = append(b.failures, fmt.Errorf("%s: %w", strings.Join(line, " "), err))
 		}
 	}
 
-	if len(b.unhooked) > 0 { // last, because each later load would try them again, and fail
+	hasHooks := b.loaded != nil && b.loaded.Instead == ""
+	if hasHooks && len(b.unhooked) > 0 { // last, because each later load would try them again, and fail
 		b.failures = append(b.failures, datapath.Expect(b.unhooked))
 	}
 	if b.loaded != nil {

@@ -55,16 +55,15 @@ func bootDirector(cmd *cobra.Command, env *environment, saved *rules.Saved) erro
 		return saved.Boot.AddVIPs()
 	}
 
-	failures := loadAtBoot(cmd.Context(), env, saved.Boot.Load)
-	text, leftOut := saved.TextAtBoot()
-	if err := restoreRules(cmd, env, text); err != nil {
+	failures := loadAtBoot(cmd.Context(), env, saved)
+	if err := restoreRules(cmd, env, saved.Text()); err != nil {
 		// An empty data path would look healthy, and the next restore would leave it as it is.
 		if left := active.Unload(); !errors.Is(left, datapath.ErrNotLoaded) {
 			err = errors.Join(err, left)
 		}
 		return errors.Join(failures, err)
 	}
-	return errors.Join(failures, leftOut, saved.Boot.AddVIPs())
+	return errors.Join(failures, saved.Boot.AddVIPs())
 }
 
 // loadedAlready reports whether a data path is loaded. If so, it tells the user that it stays unchanged.

@@ -72,13 +72,12 @@ ip address add 192.0.2.100/32 dev eth0
 `
 	status, stderr := restore(text)
 	check(t, "exit status without a VIP", "1", fmt.Sprint(status))
-	wantTexts(t, stderr, `interface "wan" does not exist`, "add 192.0.2.101/32 to wan",
-		"once wan exists, run drover acl add deny 203.0.113.1 --in wan", "run drover mark add --mark 1 --in wan")
+	wantTexts(t, stderr, `interface "wan" does not exist`, "add 192.0.2.101/32 to wan")
 	wantHooks(t, "eth0:tc", 1)
 	check(t, "missing", []string{"wan"}, must.Get(datapath.ReadStatus()).Missing)
 
 	_, rules, _ := runDrover("save")
-	wantTexts(t, rules, "-A -t 192.0.2.100:80", "deny 203.0.113.2", "mark add --mark 2")
+	wantTexts(t, rules, "-A -t 192.0.2.100:80", "deny 203.0.113.1 --in wan", "mark add --mark 1 --in wan")
 	wantTexts(t, fmt.Sprint(links.Addresses(t)), "192.0.2.100")
 
 	links.AddVeth(t, "wan", "wan_peer")
@@ -86,10 +85,21 @@ ip address add 192.0.2.100/32 dev eth0
 		t.Errorf("the second restore: %s", stderr)
 	}
 	wantHooks(t, "eth0:tc wan:tc", 0)
+	_, rules, _ = runDrover("save")
+	wantTexts(t, rules, "deny 203.0.113.1 --in wan")
 	wantTexts(t, fmt.Sprint(links.Addresses(t)), "192.0.2.101")
 	if !must.Get(datapath.ReadStatus()).Interfaces[1].Asked {
 		t.Error("wan has lost its saved hook")
 	}
+}
+
+func TestBootAwaitsRulesInterface(t *testing.T) {
+	restore := bootedHost(t, "eth0")
+	status, stderr := restore("datapath load --interface eth0 --connections 4096\nacl add deny 203.0.113.1 --in wan\n")
+	if status != 0 {
+		t.Errorf("the restore: %s", stderr)
+	}
+	check(t, "missing", []string{"wan"}, must.Get(datapath.ReadStatus()).Missing)
 }
 
 func TestBootWithFailingLines(t *testing.T) {

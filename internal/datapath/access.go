@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"math"
-	"net"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -76,11 +75,19 @@ func (t *Table) AccessRules() ([]lvs.AccessRule, error) {
 		return nil, err
 	}
 	boot := bootTime()
+	names := map[uint32]string{0: ""}
 	var rules []lvs.AccessRule
 	for i := uint32(1); i <= n; i++ {
 		row := m.rules.at(half*maxAccessRules + i)
 		r := accessRuleFrom(row, m.reasons.at(half*maxAccessReasons+uint32(row.Reason)), boot)
 		r.Hits += hits[i]
+
+		index := atomic.LoadUint32(&row.Ifindex)
+		if _, known := names[index]; !known {
+			names[index] = t.folder.ruleInterface(index)
+		}
+		r.Interface = names[index]
+
 		if r.Expires.IsZero() || time.Now().Before(r.Expires) {
 			rules = append(rules, r)
 		}
@@ -106,7 +113,7 @@ func (t *Table) PrepareAccessRules(rules []lvs.AccessRule) (set func() error, er
 	if err != nil {
 		return nil, err
 	}
-	rows, reasons, err := accessRows(rules, next)
+	rows, reasons, err := t.accessRows(rules, next)
 	if err != nil {
 		return nil, err
 	}
@@ -149,7 +156,7 @@ func (t *Table) writeAccess(half uint32, image *accessImage, rows []directorAcce
 
 // accessRows converts access rules to BPF map rows. It also returns the distinct texts that users gave as the rules'
 // reasons. A row refers to its reason by index, and index 0 means none.
-func accessRows(rules []lvs.AccessRule, next []uint32) ([]directorAccessRule, []directorAccessReason, error) {
+func (t *Table) accessRows(rules []lvs.AccessRule, next []uint32) ([]directorAccessRule, []directorAccessReason, error) {
 	rows, reasons := make([]directorAccessRule, len(rules)), make([]directorAccessReason, 1)
 	known, interfaces := map[string]uint16{"": 0}, map[string]uint32{"": 0}
 	boot := bootTime()
@@ -173,11 +180,10 @@ func accessRows(rules []lvs.AccessRule, next []uint32) ([]directorAccessRule, []
 		}
 		index, ok := interfaces[r.Interface]
 		if !ok {
-			link, err := InterfaceByName(r.Interface)
-			if err != nil {
-				return nil, nil, fmt.Errorf("access rule for %s: interface %q does not exist here", r.Source, r.Interface)
+			var err error
+			if index, err = t.folder.ruleIndex(r.Interface); err != nil {
+				return nil, nil, fmt.Errorf("access rule for %s: %w", r.Source, err)
 			}
-			index = uint32(link.Index)
 			interfaces[r.Interface] = index
 		}
 		row.Ifindex = index
@@ -206,12 +212,6 @@ func accessRuleFrom(row *directorAccessRule, reason *directorAccessReason, boot 
 	}
 	if row.Flags&accessVIP != 0 {
 		r.VIP = netip.AddrFrom16(row.Vip.Byte).Unmap()
-	}
-	if row.Ifindex != 0 {
-		r.Interface = fmt.Sprint(row.Ifindex) // fallback for a deleted interface
-		if link, err := net.InterfaceByIndex(int(row.Ifindex)); err == nil {
-			r.Interface = link.Name
-		}
 	}
 	if row.Expires != 0 {
 		r.Expires = expiryTime(row.Expires, boot)

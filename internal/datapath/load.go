@@ -191,6 +191,10 @@ func (f folder) loadMore(o Options, interfaces []Interface) (*Loaded, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := f.moveRules(r.newIndexes(devices)); err != nil {
+		return nil, err
+	}
+
 	r = r.followed(devices, from)
 	if len(o.Interfaces) == 0 {
 		for _, name := range r.missing(devices) { // this is how the user says that they are gone for good

@@ -48,7 +48,7 @@ func (t *Table) Marks() ([]lvs.MarkRule, error) {
 // SetMarks replaces the mark rules atomically. If a rule is invalid, the error names it by its 1-based number and
 // nothing changes.
 func (t *Table) SetMarks(rules []lvs.MarkRule) error {
-	made, err := newMarkRules(rules)
+	made, err := t.newMarkRules(rules)
 	if err != nil {
 		return err
 	}
@@ -77,25 +77,25 @@ func (t *Table) SetMarks(rules []lvs.MarkRule) error {
 
 // CheckMarks validates rules as SetMarks does, without installing them.
 func (t *Table) CheckMarks(rules []lvs.MarkRule) error {
-	_, err := newMarkRules(rules)
+	_, err := t.newMarkRules(rules)
 	return err
 }
 
-func newMarkRules(rules []lvs.MarkRule) ([]directorMarkRule, error) {
+func (t *Table) newMarkRules(rules []lvs.MarkRule) ([]directorMarkRule, error) {
 	if len(rules) > maxMarkRules {
 		return nil, fmt.Errorf("%d mark rules: expected at most %d", len(rules), maxMarkRules)
 	}
 	made := make([]directorMarkRule, len(rules))
 	for i, r := range rules {
 		var err error
-		if made[i], err = newMarkRule(r); err != nil {
+		if made[i], err = t.newMarkRule(r); err != nil {
 			return nil, fmt.Errorf("mark rule %d: %w", i+1, err)
 		}
 	}
 	return made, nil
 }
 
-func newMarkRule(r lvs.MarkRule) (directorMarkRule, error) {
+func (t *Table) newMarkRule(r lvs.MarkRule) (directorMarkRule, error) {
 	if err := r.Check(); err != nil {
 		return directorMarkRule{}, err
 	}
@@ -106,11 +106,11 @@ func newMarkRule(r lvs.MarkRule) (directorMarkRule, error) {
 	row.Source, row.SourceMask = maskedPrefix(r.Source)
 	row.Destination, row.DestinationMask = maskedPrefix(r.Destination)
 	if r.Interface != "" {
-		link, err := InterfaceByName(r.Interface)
+		index, err := t.folder.ruleIndex(r.Interface)
 		if err != nil || len(r.Interface) >= len(row.Interface) {
 			return row, fmt.Errorf("interface %q does not exist here", r.Interface)
 		}
-		row.Ifindex = uint32(link.Index)
+		row.Ifindex = index
 		copy(row.Interface[:], r.Interface)
 	}
 	return row, nil

@@ -137,6 +137,10 @@ func (f folder) reconcile(n needs) (*Health, error) {
 		return nil, err
 	}
 
+	if err := f.moveRules(s.newIndexes); err != nil {
+		return nil, err
+	}
+
 	// An interface that is attached already keeps its LRO: an upgrade, which leaves it on, must lead to no reset.
 	_, warnings := f.turnOffLRO(s.devices, s.to.addedTo(s.from))
 	h, postponed := s.health(), ifaceHooks{}

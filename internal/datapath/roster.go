@@ -1,6 +1,7 @@
 package datapath
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,7 +22,7 @@ type roster struct {
 
 // A member is what a roster, the list of interfaces that should have a hook, stores for one interface name.
 type member struct {
-	Index   int       `json:"index,omitempty"`   // when it was last seen
+	Index   int       `json:"index,omitempty"`   // when it was last seen, or its standInIndex
 	Hook    pins.Hook `json:"hook,omitempty"`    // set if the user chose one
 	Renamed bool      `json:"renamed,omitempty"` // the interface has another name, so this one is not missing
 }
@@ -61,12 +62,14 @@ func (r roster) add(interfaces ...Interface) {
 	}
 }
 
-// expect adds an interface that has no hook yet.
+// expect adds an interface that has no hook yet. Without a hook, it keeps any that the user chose before.
 func (r roster) expect(name string, hook pins.Hook) {
+	was := r.Interfaces[name]
+	m := member{Index: cmp.Or(was.Index, standInIndex(name)), Hook: cmp.Or(hook, was.Hook)}
 	if hook == pins.Auto {
-		hook = ""
+		m.Hook = ""
 	}
-	r.Interfaces[name] = member{Hook: hook}
+	r.Interfaces[name] = m
 }
 
 // Expect records that these interfaces should have these hooks, and attaches none. Reconcile tries that, and until it

@@ -23,6 +23,8 @@ type survey struct {
 	links    pinnedLinks
 	natSides []int // interfaces that lead to NAT servers; known only if one may lack its hook
 
+	newIndexes map[uint32]uint32 // of the interfaces that are back, by their old ones
+
 	unlisted    bool // some interface is not in the roster, so a new service may need it
 	staleRoster bool
 	staleMaps   bool // the maps describe interfaces that have changed or are gone
@@ -59,7 +61,7 @@ func (f folder) survey(v *view, n needs) (s *survey, err error) {
 	if s.devices.ByIndex[loopbackIndex].Attrs().Flags&net.FlagUp == 0 {
 		s.lost = append(s.lost, loopbackIndex)
 	}
-	s.roster = before.followed(s.devices, s.from)
+	s.roster, s.newIndexes = before.followed(s.devices, s.from), before.newIndexes(s.devices)
 	if err := s.chooseHooks(v, n.interfaces); err != nil {
 		return nil, err
 	}

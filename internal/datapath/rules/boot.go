@@ -47,30 +47,14 @@ func (b *Boot) read(words []string) (taken bool, err error) {
 	return true, nil
 }
 
-// TextAtBoot is Text without the access and mark rules of interfaces that don't exist, for which Restore would
-// refuse all. The error names each rule that is left out.
-func (s *Saved) TextAtBoot() (_ SavedText, leftOut error) {
-	var text strings.Builder
-	position := 0
-	for line := range strings.Lines(s.text.String()) {
-		if line != "\n" {
-			name := s.interfaces[position]
-			position++
-
-			if name != "" && !exists(name) {
-				rule := strings.TrimSpace(line)
-				leftOut = errors.Join(leftOut, fmt.Errorf("a rule is left out: once %s exists, run drover %s", name, rule))
-				line = "\n"
-			}
+// MissingInterfaces returns the interfaces that access and mark rules name, and that don't exist.
+func (s *Saved) MissingInterfaces() (names []string) {
+	for name := range s.interfaces {
+		if _, err := datapath.InterfaceByName(name); name != "" && err != nil {
+			names = append(names, name)
 		}
-		text.WriteString(line)
 	}
-	return SavedText{text.String(), s.name}, leftOut
-}
-
-func exists(name string) bool {
-	_, err := datapath.InterfaceByName(name)
-	return err == nil
+	return names
 }
 
 // AddVIPs puts the VIPs on their interfaces. It goes on after one that fails.

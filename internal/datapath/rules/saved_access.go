@@ -50,7 +50,7 @@ func (savedAccess) read(s *Saved, words []string) (func(*restoration) error, err
 		if err != nil {
 			return nil, err
 		}
-		s.interfaces[s.rules] = rule.Interface
+		s.interfaces[rule.Interface] = true
 		return nil, s.access.add(rule)
 	}
 	var rate string

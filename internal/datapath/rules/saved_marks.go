@@ -50,7 +50,7 @@ func (savedMarks) read(s *Saved, words []string) (func(*restoration) error, erro
 	if err != nil {
 		return nil, err
 	}
-	s.interfaces[s.rules] = rule.Interface
+	s.interfaces[rule.Interface] = true
 	return func(r *restoration) error {
 		r.marks = append(r.marks, rule)
 		return r.table.CheckMarks(r.marks)

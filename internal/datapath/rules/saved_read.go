@@ -27,7 +27,7 @@ type Saved struct {
 	access  accessSet
 	standby map[netip.Addr]bool
 
-	interfaces map[int]string // what each rule has as --in, by its position among the rules
+	interfaces map[string]bool // what the rules have as --in
 
 	services, servers, marks int // counted, to stop at a limit
 	firstAccess              int // the line of the first access rule
@@ -41,7 +41,7 @@ type savedLine struct {
 // ReadSaved parses and validates the text of "drover save". It stops at the first line that is invalid or exceeds a
 // limit, and names that line. It refuses a text that is cut off.
 func ReadSaved(name string, text io.Reader) (*Saved, error) {
-	s := &Saved{name: name, access: accessSet{}, standby: map[netip.Addr]bool{}, interfaces: map[int]string{}}
+	s := &Saved{name: name, access: accessSet{}, standby: map[netip.Addr]bool{}, interfaces: map[string]bool{}}
 	plain, err := input.ReadRules(text)
 	if err != nil {
 		return nil, control.Invalid("text", "%s: %v", cmp.Or(name, "the text"), err)
