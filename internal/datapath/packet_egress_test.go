@@ -29,6 +29,7 @@ func (r *rig) wire(t *testing.T, w way) map[string]int {
 	tc := r.borrowed.programsAtTC(t)
 	ends := map[string]int{}
 	for i, name := range []string{frontName, backName} {
+		silencePeer(t, name)
 		index := uint32(links.Device(t, name).Attrs().Index)
 		ingress := tc.DroverTc
 		if w != byTC {

@@ -30,6 +30,7 @@ func (r *rig) plugIn(t *testing.T) (front, back cable) {
 	attachAtIngress(t, tc.SendSegment, "lo")
 	var cables []cable
 	for _, name := range []string{frontName, backName} {
+		silencePeer(t, name)
 		attachAtIngress(t, tc.DroverTc, name)
 		must.NoError(t, exec.Command("ethtool", "-K", name, "tx", "off").Run())
 		peer := links.Device(t, name+"_peer")

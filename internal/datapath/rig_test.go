@@ -94,6 +94,12 @@ func rigLink(t *testing.T, name string, mac net.HardwareAddr, cidrs ...string) i
 	return link.Attrs().Index
 }
 
+// silencePeer stops the MLD reports that a link's far end sends in its first seconds. The data path would count them.
+func silencePeer(t *testing.T, name string) {
+	t.Helper()
+	must.NoError(t, writeSettings(map[string]string{"net/ipv6/conf/" + name + "_peer/disable_ipv6": "1"}))
+}
+
 // addServerNeighbours uses one socket: opening one for each entry takes longer than most tests.
 func addServerNeighbours(t *testing.T, index int) {
 	t.Helper()
