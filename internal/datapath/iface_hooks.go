@@ -102,7 +102,7 @@ func (d ifaceHooks) corrected(devices *pins.Devices) ifaceHooks {
 
 		chosen := devices.Choose(index)
 		awaitsPorts := chosen == pins.VirtualPort && len(devices.XDPPorts(index)) == 0
-		if chosen != pins.HidesHeaders && !awaitsPorts { // TC takes the frames that XDP can't read
+		if !chosen.SparesAttached() && !awaitsPorts {
 			next[index] = chosen
 		}
 	}

@@ -83,7 +83,11 @@ func TestModel(t *testing.T) {
 		{"igb gets jumbo frames", Layout{Card: IGB, MTU: Standard, Event: ChangeMTU}, Hooks{XDP, XDP}, Hooks{TC, TC}},
 		{"igb loses them", Layout{Card: IGB, MTU: Jumbo, Event: ChangeMTU}, Hooks{TC, TC}, Hooks{TC, TC}},
 		{"jumbo virtio on 6.1", Layout{Kernel: "6.1", Card: Virtio, MTU: Jumbo}, Hooks{TC, TC}, Hooks{TC, TC}},
-		{"jumbo virtio on 6.12", Layout{Kernel: "6.12", Card: Virtio, MTU: Jumbo}, Hooks{XDP, XDP}, Hooks{XDP, XDP}},
+		{"jumbo virtio on 6.12", Layout{Kernel: "6.12", Card: Virtio, MTU: Jumbo}, Hooks{TC, TC}, Hooks{TC, TC}},
+		{
+			"virtio gets jumbo frames", Layout{Kernel: "6.12", Card: Virtio, MTU: Standard, Event: ChangeMTU},
+			Hooks{XDP, XDP}, Hooks{XDP, XDP},
+		},
 		{"VLANs, and a card", Layout{Card: IGB, VLANs: true, Back: IGB, MTU: Standard}, Hooks{TC, XDP}, Hooks{TC, XDP}},
 		{"a bridge", Layout{Card: Virtio, Bridge: true, MTU: Standard}, Hooks{TC, TC}, Hooks{TC, TC}},
 		{"cards without XDP", Layout{Card: VMXNet3, Back: E1000E, MTU: Standard}, Hooks{TC, TC}, Hooks{TC, TC}},

@@ -33,10 +33,10 @@ func (l Layout) hooksAt(mtu int) Hooks {
 
 // hookOf returns the hook of a card, or of a bond of such cards.
 func (l Layout) hookOf(card Card, mtu int) Hook {
-	hasXDP := card == IGB || card == Virtio // Drover doesn't trust that of vmxnet3
-	takesJumbo := card == Virtio && l.Kernel != "6.1"
+	hasXDP := card == IGB || card == Virtio                              // Drover doesn't trust that of vmxnet3
+	keepsXDP := card == Virtio && l.Kernel != "6.1" && l.MTU == Standard // when its MTU rises
 
-	if hasXDP && (mtu == Standard || takesJumbo) {
+	if hasXDP && (mtu == Standard || keepsXDP) {
 		return XDP
 	}
 	return TC

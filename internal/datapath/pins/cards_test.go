@@ -105,7 +105,7 @@ func TestVirtioWithLargeMTU(t *testing.T) {
 	r := newRack(t)
 	fits, large, other := r.card("eth0", "virtio_net"), r.card("eth1", "virtio_net"), r.card("eth2", "ice")
 	fits.MTU, large.MTU, other.MTU = singleBufferMTU(), singleBufferMTU()+1, 100_000
-	if got := r.devices().Choose(large.Index); got != DriverHasXDP {
+	if got := r.devices().Choose(large.Index); got != DropsAtFirst || !got.SparesAttached() {
 		t.Errorf("since Linux 6.3: %q", got)
 	}
 
@@ -114,6 +114,9 @@ func TestVirtioWithLargeMTU(t *testing.T) {
 	got := []Reason{d.Choose(fits.Index), d.Choose(large.Index), d.Choose(other.Index)}
 	if want := []Reason{DriverHasXDP, DropsLargeFrames, DriverHasXDP}; !slices.Equal(want, got) {
 		t.Errorf("before Linux 6.3: got %q, want %q", got, want)
+	}
+	if DropsLargeFrames.SparesAttached() {
+		t.Error("XDP stays where it drops frames")
 	}
 	if advice := d.Advise(large.Index, DropsLargeFrames, ""); len(advice.Commands) != 1 {
 		t.Errorf("the advice is %+v, want a smaller MTU", advice)

@@ -76,8 +76,10 @@ func (d *Devices) Choose(index int) Reason {
 		return DriverUnsafe
 	case d.hidesHeaders(index):
 		return HidesHeaders
-	case d.dropsLargeFrames(index):
+	case d.isLargeVirtio(index) && d.features == nil: // before Linux 6.3
 		return DropsLargeFrames
+	case d.isLargeVirtio(index):
+		return DropsAtFirst
 	}
 	return DriverHasXDP
 }

@@ -19,6 +19,8 @@ const (
 	driverENA = "ena"
 	driverGVE = "gve"
 	// Before Linux 6.3, its XDP drops frames above singleBufferMTU, and it checks the MTU only when XDP is attached.
+	// Later versions drop those that land in a buffer from before that moment (mergeable_xdp_get_buf). A quiet queue
+	// takes minutes to use such buffers up.
 	driverVirtio = "virtio_net"
 	// It refuses XDP with SR-IOV, and above ixgbeCPUs.
 	driverIXGBE = "ixgbe"
@@ -73,8 +75,7 @@ func (d *Devices) hidesHeaders(index int) bool {
 	return d.ByIndex[index].Attrs().MTU > singleBufferMTU() && d.hasDriver(index, driverMLX5)
 }
 
-// dropsLargeFrames reports whether XDP would cost an interface its largest frames. The kernel that mends virtio is also
-// the first to report what drivers can do.
-func (d *Devices) dropsLargeFrames(index int) bool {
-	return d.features == nil && d.ByIndex[index].Attrs().MTU > singleBufferMTU() && d.hasDriver(index, driverVirtio)
+// isLargeVirtio reports whether an interface has a virtio card, and frames that need more than one of its buffers.
+func (d *Devices) isLargeVirtio(index int) bool {
+	return d.ByIndex[index].Attrs().MTU > singleBufferMTU() && d.hasDriver(index, driverVirtio)
 }

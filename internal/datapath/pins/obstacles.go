@@ -81,7 +81,7 @@ func (d *Devices) obstacles(index int, refused bool) (found []obstacle) {
 	a := d.ByIndex[index].Attrs()
 
 	mtu := a.MTU
-	if d.hasDriver(index, driverMLX5, driverENA) || d.dropsLargeFrames(index) {
+	if d.hasDriver(index, driverMLX5, driverENA) || d.isLargeVirtio(index) {
 		mtu = singleBufferMTU()
 	} else if refused {
 		mtu = usualMTU

@@ -31,6 +31,7 @@ const (
 	HidesHeaders
 	AvoidsReset
 	DropsLargeFrames
+	DropsAtFirst
 )
 
 var reasonTexts = map[Reason]string{
@@ -51,6 +52,7 @@ var reasonTexts = map[Reason]string{
 	AvoidsReset:    "attaching XDP may reset its link",
 
 	DropsLargeFrames: "with XDP, its driver drops large frames",
+	DropsAtFirst:     "its driver drops large frames after XDP is attached",
 }
 
 // String returns the reason as a clause that completes "eth0 uses TC, because".
@@ -63,6 +65,10 @@ func (r Reason) Hook() Hook {
 	}
 	return TC
 }
+
+// SparesAttached reports whether a reason for TC speaks only against attaching XDP. Where XDP runs already, it loses no
+// frame, and may stay.
+func (r Reason) SparesAttached() bool { return r == HidesHeaders || r == DropsAtFirst }
 
 // Asked reports whether the user chose the hook explicitly.
 func (r Reason) Asked() bool { return r == AskedForXDP || r == AskedForTC }
