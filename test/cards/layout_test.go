@@ -85,8 +85,10 @@ func TestModel(t *testing.T) {
 		{"jumbo virtio on 6.1", Layout{Kernel: "6.1", Card: Virtio, MTU: Jumbo}, Hooks{TC, TC}, Hooks{TC, TC}},
 		{"jumbo virtio on 6.12", Layout{Kernel: "6.12", Card: Virtio, MTU: Jumbo}, Hooks{TC, TC}, Hooks{TC, TC}},
 		{
-			"virtio gets jumbo frames", Layout{Kernel: "6.12", Card: Virtio, MTU: Standard, Event: ChangeMTU},
-			Hooks{XDP, XDP}, Hooks{XDP, XDP},
+			"virtio gets jumbo frames",
+			Layout{Kernel: "6.12", Card: Virtio, MTU: Standard, Event: ChangeMTU},
+			Hooks{XDP, XDP},
+			Hooks{XDP, XDP},
 		},
 		{"VLANs, and a card", Layout{Card: IGB, VLANs: true, Back: IGB, MTU: Standard}, Hooks{TC, XDP}, Hooks{TC, XDP}},
 		{"a bridge", Layout{Card: Virtio, Bridge: true, MTU: Standard}, Hooks{TC, TC}, Hooks{TC, TC}},
