@@ -66,7 +66,7 @@ func mix(hash, value uint64) uint64 {
 	return hash ^ hash>>32
 }
 
-// reserve gives an interface the row that the programs would give it. If there is none, they count what they must drop.
+// reserve assigns an interface the row that the programs would pick. If none is free, they count what they must drop.
 func (rows deviceRows) reserve(index uint32) {
 	for row := range candidateRows(index) {
 		if _, taken := rows[row]; !taken {

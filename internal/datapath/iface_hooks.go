@@ -109,7 +109,7 @@ func (d ifaceHooks) corrected(devices *pins.Devices) ifaceHooks {
 	return next
 }
 
-// withoutResets gives TC to each interface that would get XDP while one of its cards has a carrier.
+// withoutResets chooses TC for each interface that would get XDP while one of its cards has a carrier.
 func (d ifaceHooks) withoutResets(devices *pins.Devices) ifaceHooks {
 	next := maps.Clone(d)
 	for index, why := range d {

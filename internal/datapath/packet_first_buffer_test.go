@@ -15,7 +15,7 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// receiveSplit gives a frame to XDP with only its first bytes in the first buffer, as mlx5 does at a large MTU. If XDP
+// receiveSplit runs XDP on a frame with only its first bytes in the first buffer, as mlx5 does at a large MTU. If XDP
 // passes it, TC gets it next, as in the kernel.
 func (r *rig) receiveSplit(t *testing.T, ifindex int, frame []byte, first int) (verdict uint32, out []byte) {
 	t.Helper()

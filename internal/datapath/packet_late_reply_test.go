@@ -34,7 +34,7 @@ func TestFirstFragmentOfReplyLast(t *testing.T) {
 }
 
 // TestFirstFragmentOfFullNATReplyLast: two of the pools have one server and one local address, and their replies
-// have the same identification. The earlier reply's record must not lead the later one astray.
+// have the same identification. The later reply must not follow the earlier one's record.
 func TestFirstFragmentOfFullNATReplyLast(t *testing.T) {
 	r := newFullNATScene(t)
 	ends := r.wire(t, byXDP)

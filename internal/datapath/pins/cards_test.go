@@ -33,7 +33,7 @@ func newRack(t *testing.T) *rack {
 	return &rack{t: t, buses: t.TempDir(), features: map[int]driverFeatures{}, lro: map[string]bool{}, cpus: 8}
 }
 
-// add gives a device the next index, from 2 on.
+// add assigns a device the next index, from 2 on.
 func (r *rack) add(name string, device netlink.Link) *netlink.LinkAttrs {
 	a := device.Attrs()
 	a.Name, a.Index = name, 2+len(r.all)

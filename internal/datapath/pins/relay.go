@@ -73,7 +73,7 @@ func loadRelay(program *ebpf.Program, array *ebpf.Map) (*ebpf.Program, error) {
 	})
 }
 
-// updateRelay gives a link's relay another program, and reports whether the link has a relay.
+// updateRelay replaces the program in a link's relay, and reports whether the link has a relay.
 func updateRelay(linkPin string, program *ebpf.Program) (bool, error) {
 	array, err := ebpf.LoadPinnedMap(relayPin(linkPin), nil)
 	if errors.Is(err, fs.ErrNotExist) {
