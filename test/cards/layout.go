@@ -87,6 +87,12 @@ func Draw(seed uint64) Layout {
 	}
 	l.Event = pick(random, events...)
 
+	// QEMU's vmxnet3 receives no frame over 3 KB once it has started without LRO. A change of the MTU starts it again,
+	// and both balancers have turned LRO off by then. So its MTU can only fall.
+	if l.Event == ChangeMTU && (l.Card == VMXNet3 || l.Back == VMXNet3) {
+		l.MTU = Jumbo
+	}
+
 	return l
 }
 

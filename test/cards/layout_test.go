@@ -33,6 +33,9 @@ func TestDrawFitsTheMachine(t *testing.T) {
 		if l.Event == ChangeQueues && (l.Card == VMXNet3 || l.Card == E1000E) {
 			t.Errorf("seed %d changes queues that are fixed: %v", seed, l)
 		}
+		if l.FinalMTU() > l.MTU && (l.Card == VMXNet3 || l.Back == VMXNet3) {
+			t.Errorf("seed %d raises the MTU of vmxnet3: %v", seed, l)
+		}
 	}
 }
 

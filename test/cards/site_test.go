@@ -68,10 +68,10 @@ func newSite(t *testing.T, l Layout, director string) *site {
 	}
 
 	s.plugDirector()
-	s.stackDevices()
 	for _, device := range s.devices {
 		s.do(director, func() error { return setMTU(device, l.MTU) })
 	}
+	s.stackDevices() // they inherit the MTU, and turn off the LRO that vmxnet3 needs to raise its own: see Draw
 
 	a := s.addresses
 	s.ip(director, "address add %v/%d dev %s\naddress add %v dev %[3]s\naddress add %[5]v/%[2]d dev %[6]s",
