@@ -39,6 +39,8 @@ func (r *runner) ci(ctx context.Context, begin time.Time) error {
 	printNames(r.out, "Left out, although recent commits touched them:", touched)
 	printNames(r.out, "Left out:", others)
 	fmt.Fprintf(r.out, "CI took %s. To run a slice by hand: make test-NAME\n", minutes(time.Since(begin)))
+
+	r.repeatFirstFailure(results)
 	return errors.Join(err, ctx.Err())
 }
 

@@ -9,8 +9,9 @@ import (
 
 // With CI's table and its list of what it left out, these keep the report within 100 lines.
 const (
-	detailLines = 54
-	maxDetails  = 6 // failures that share those lines
+	detailLines = 44
+	maxDetails  = 6  // failures that share those lines
+	lastLines   = 10 // of the failure that CI ends with
 )
 
 // report prints the details of failures, and then the table. It returns an error unless all slices passed.
@@ -61,11 +62,30 @@ func (r *runner) printDetails(results []result) {
 		fmt.Fprintln(r.out, "--", f.name)
 	}
 	for _, f := range shown {
-		fmt.Fprintln(r.out, "--", f.name)
-		for _, line := range f.excerpt(detailLines/len(shown) - 2) {
-			fmt.Fprintf(r.out, "%.500s\n", line)
-		}
+		f.print(r.out, detailLines/len(shown)-2)
 		fmt.Fprintln(r.out)
+	}
+}
+
+// repeatFirstFailure prints it in brief, for a reader who gets only the end of the output.
+func (r *runner) repeatFirstFailure(results []result) {
+	for _, res := range results {
+		if len(res.failures) == 0 {
+			continue
+		}
+
+		first := res.failures[0]
+		first.name = res.Name + " failed: " + first.name
+		first.print(r.out, lastLines)
+		return
+	}
+}
+
+// print writes the name, and at most n lines.
+func (f failure) print(w io.Writer, n int) {
+	fmt.Fprintln(w, "--", f.name)
+	for _, line := range f.excerpt(n) {
+		fmt.Fprintf(w, "%.500s\n", line)
 	}
 }
 

@@ -47,6 +47,13 @@ func TestReport(t *testing.T) {
 			t.Errorf("the report lacks %q:\n%s", want, &out)
 		}
 	}
+
+	out.Reset()
+	r.repeatFirstFailure(results)
+	if !strings.HasPrefix(out.String(), "-- red failed: ") || strings.Count(out.String(), "\n") > lastLines+1 {
+		t.Errorf("want the first failure in brief:\n%s", &out)
+	}
+
 	equal(t, "skips pass", false, r.report(results[1:]) == nil)
 	r.allowSkips = true
 	equal(t, "allowed skips pass", true, r.report(results[1:]) == nil)
