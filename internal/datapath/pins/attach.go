@@ -59,8 +59,7 @@ func DetachProgram(pin string) error {
 	}
 	defer l.Close()
 
-	announceDetach(pin)
-	if err := l.Detach(); err != nil && !errors.Is(err, unix.ENOLINK) { // its interface is gone
+	if err := detachLink(l, pin); err != nil && !errors.Is(err, unix.ENOLINK) { // its interface is gone
 		return fmt.Errorf("detach %s: %w", filepath.Base(pin), err)
 	}
 
@@ -70,16 +69,20 @@ func DetachProgram(pin string) error {
 	return nil
 }
 
-// announceDetach announces the reset that detaching a pinned link may cause.
-func announceDetach(pin string) {
+// detachLink detaches the link of a pin. For XDP, it first announces that a card may be reset.
+func detachLink(l link.Link, pin string) error {
 	if !strings.HasPrefix(filepath.Base(pin), LinkPrefix) {
-		return
+		return l.Detach()
 	}
 
 	index, _, _ := LinkTarget(pin) // after an error, the index is 0
-	if devices, err := devicesIfPhysical(index); err == nil {
-		devices.AnnounceReset(index, "detaching XDP from")
+	devices, err := devicesIfPhysical(index)
+	if err != nil { // the interface is gone
+		return l.Detach()
 	}
+
+	devices.AnnounceReset(index, "detaching XDP from")
+	return devices.withSmallMTU(index, l.Detach)
 }
 
 // devicesIfPhysical is ReadDevices, but returns no devices if this interface has no card. A host may have thousands of
@@ -129,7 +132,9 @@ func (d *Devices) attachNative(program *ebpf.Program, to Interface, pin string) 
 		return err
 	}
 
-	attach := func(p *ebpf.Program) error { return UpdateLink(pin, p) }
+	attach := func(p *ebpf.Program) error {
+		return d.withSmallMTU(to.Index, func() error { return UpdateLink(pin, p) })
+	}
 	if linked {
 		if relayed, err := updateRelay(pin, program); relayed || err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 // settings reads and changes what a snapshot of the devices lacks. Tests replace the functions, as they have no cards.
 type settings struct {
 	Link         func(index int) (netlink.Link, error)
+	SetMTU       func(device netlink.Link, mtu int) error
 	LRO          func(card string) (bool, error)
 	SetLRO       func(card string, on bool) error
 	Channels     func(card string) (most, current ethtool.Channels, err error)
@@ -19,6 +20,7 @@ type settings struct {
 
 var kernelSettings = settings{
 	Link:         netlink.LinkByIndex,
+	SetMTU:       netlink.LinkSetMTU,
 	LRO:          ethtool.LRO,
 	SetLRO:       ethtool.SetLRO,
 	Channels:     ethtool.ReadChannels,

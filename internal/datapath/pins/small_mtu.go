@@ -1,0 +1,55 @@
+package pins
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/vishvananda/netlink"
+)
+
+// withSmallMTU calls change, which replaces or detaches an interface's XDP program.
+//
+// Before Linux 6.3, virtio_net lets its MTU rise under XDP, and then refuses every change of the program, even its
+// removal (virtnet_xdp_set). The kernel reports such a program as detached, while the driver goes on running it. So
+// the cards get a small MTU meanwhile. That resets no link.
+func (d *Devices) withSmallMTU(index int, change func() error) error {
+	if d.features != nil || !d.Exists(index) || !d.isLargeVirtio(index) {
+		return change()
+	}
+
+	cards := d.Cards(index)
+	var err error
+	for _, card := range cards {
+		err = errors.Join(err, d.setMTU(card, singleBufferMTU()))
+	}
+
+	if err == nil {
+		err = change()
+	}
+	return errors.Join(err, d.restoreMTUs(cards))
+}
+
+// restoreMTUs gives these cards their MTUs back, and also the devices above them: a VLAN's falls with its parent's.
+func (d *Devices) restoreMTUs(cards []netlink.Link) (err error) {
+	isOneOfThem := func(card netlink.Link) bool { return slices.Contains(cards, card) }
+
+	for _, was := range slices.Concat(cards, d.All) {
+		if !slices.ContainsFunc(d.Cards(was.Attrs().Index), isOneOfThem) {
+			continue
+		}
+
+		is, gone := d.settings.Link(was.Attrs().Index)
+		if gone == nil && is.Attrs().MTU != was.Attrs().MTU {
+			err = errors.Join(err, d.setMTU(was, was.Attrs().MTU))
+		}
+	}
+	return err
+}
+
+func (d *Devices) setMTU(device netlink.Link, mtu int) error {
+	if err := d.settings.SetMTU(device, mtu); err != nil {
+		return fmt.Errorf("set the MTU of %s to %d: %w", device.Attrs().Name, mtu, err)
+	}
+	return nil
+}
