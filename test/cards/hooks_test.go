@@ -8,7 +8,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"regexp"
 	"slices"
+	"testing"
 
 	"golang.org/x/sys/unix"
 
@@ -52,6 +54,20 @@ func (s *site) reportedHooks() (hooks Hooks) {
 		}
 	}
 	return hooks
+}
+
+// xdpWarning matches the kernel's only sign that a driver has refused to detach a program.
+var xdpWarning = regexp.MustCompile(`WARNING:.*xdp.*`)
+
+// checkKernelLog fails the test if the kernel has warned about XDP since the last call.
+func checkKernelLog(t *testing.T) {
+	t.Helper()
+	log := make([]byte, 1<<20)
+	length := must.Get(unix.Klogctl(unix.SYSLOG_ACTION_READ_CLEAR, log))
+
+	if warning := xdpWarning.Find(log[:length]); warning != nil {
+		t.Errorf("the kernel has logged: %s", warning)
+	}
 }
 
 // The datagrams of observePath. No other frame is that long meanwhile.

@@ -2,15 +2,15 @@
 # run.sh KERNEL [FLAG...]: run this folder's tests on Linux 6.1 or 6.12, in a virtual machine with emulated cards. It
 # needs root. FLAGs are the test binary's, such as -seed=N and -layouts=N.
 #
-#   DROVER_CARDS_PROGRAM  test this program, such as a release, instead of building one
-#   DROVER_CARDS_TIMEOUT  seconds that the machine may run (5400)
+#   DROVER_CARDS_PROGRAM   test this program, such as a release, instead of building one
+#   DROVER_KERNEL_TIMEOUT  seconds that the machine may run (5400)
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 export PATH="$PATH:/usr/sbin:/sbin" CGO_ENABLED=0
 
 kernel=${1:?want a kernel: 6.1 or 6.12}
 shift
-timeout=${DROVER_CARDS_TIMEOUT:-5400}
+timeout=${DROVER_KERNEL_TIMEOUT:-5400}
 share=$(mktemp -d)
 trap 'rm -rf "$share"' EXIT
 

@@ -18,7 +18,7 @@ var cardSlices = []slice{
 	{
 		name: "cards-fixed", tier: rotating, timeout: 45 * time.Minute, needs: "setup-cards",
 		paths:    "internal/datapath/ internal/director/failover/ internal/director/hookwatch/",
-		commands: run(cards + "6.12 -test.skip=^TestLayouts$"),
+		commands: run(cards+"6.12 -test.skip=^Test(Layouts|Kept)$", cards+"6.1 -test.run=^TestKept$"),
 	},
 	{
 		name: "cards-search", tier: soakOnly, timeout: 3 * time.Hour, needs: "setup-cards",
