@@ -66,10 +66,15 @@ done
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
+trap 'exit 130' INT # QEMU takes an interrupt for a normal end, so bash would go on
+
+fetch() { # fetch SCRIPT ARG...: run debian.sh or kernel.sh, which may meet a mirror in the middle of an update
+  "$here/$1" "${@:2}" || { sleep 20 && "$here/$1" "${@:2}"; }
+}
 
 use_qemu10() { # use_qemu10 PACKAGE PROGRAM: Debian 13's QEMU runs with its own libraries and firmware
   local folder libraries
-  folder=$("$here/debian.sh" trixie amd64 "$1") || exit 126
+  folder=$(fetch debian.sh trixie amd64 "$1") || exit 126
   libraries=$folder/usr/lib/x86_64-linux-gnu
   qemu=(env "QEMU_MODULE_DIR=$libraries/qemu" "$libraries/ld-linux-x86-64.so.2" --library-path "$libraries"
     "$folder/usr/bin/$2" -L "$folder/usr/share/qemu" -L "$folder/usr/share/seabios")
@@ -80,7 +85,7 @@ board=(-machine "pc,usb=off,vmport=off" -cpu Nehalem) console=ttyS0 threads=mult
 if [ "$arch" = arm64 ]; then
   [ $((${#with[@]} + ${#cards[@]})) = 0 ] || fail 126 "--with and --card: want --arch amd64"
   use_qemu10 qemu-system-arm qemu-system-aarch64
-  programs=$("$here/debian.sh" bookworm arm64 busybox-static iproute2 curl) || exit 126
+  programs=$(fetch debian.sh bookworm arm64 busybox-static iproute2 curl) || exit 126
   board=(-machine virt -cpu neoverse-n1) console=ttyAMA0
 elif [ "$arch" != amd64 ]; then
   fail 126 "--arch $arch: want amd64 or arm64"
@@ -96,11 +101,11 @@ else
   [ "$version" != 6.12 ] || threads=single
 fi
 
-kernel=$("$here/kernel.sh" "$version" "$arch") || exit 126
+kernel=$(fetch kernel.sh "$version" "$arch") || exit 126
 PROGRAMS=$programs "$here/image.sh" "$kernel" "$work/image" "${with[@]}" -- "$@" || exit 126
 
 # On a busy host, the self-tests of the kernel's cryptography can hang the boot.
-machine=(-nodefaults -no-user-config -no-reboot -display none "${board[@]}" -accel "tcg,thread=$threads"
+machine=(-nodefaults -no-user-config -no-reboot -display none -pidfile "$work/pid" "${board[@]}" -accel "tcg,thread=$threads"
   -smp 2 -m "$memory" -kernel "$(echo "$kernel"/boot/vmlinuz-*)" -initrd "$work/image"
   -append "console=$console,115200 quiet loglevel=3 panic=-1 mitigations=off nokaslr no_timer_check cryptomgr.notests tsc=reliable random.trust_cpu=on rdinit=/init"
   -serial "file:$work/console" -device "virtio-serial-pci,max_ports=4"
@@ -108,13 +113,43 @@ machine=(-nodefaults -no-user-config -no-reboot -display none "${board[@]}" -acc
   -chardev "file,id=status,path=$work/status" -device "virtserialport,chardev=status,name=status" "${devices[@]}")
 [ -z "$share" ] || machine+=(-virtfs "local,path=$(cd "$share" && pwd),mount_tag=host,security_model=none,multidevs=remap$read_only")
 
-mkfifo "$work/out"
-cat "$work/out" &
-ended=0
-# Without --foreground, QEMU gets a process group of its own and survives an interrupt.
-timeout --foreground --kill-after=5 "$timeout" "${qemu[@]}" "${machine[@]}" </dev/null 2>"$work/errors" || ended=$?
-(exec 8<>"$work/out") # cat ends also where QEMU never opened it
-wait
+has_booted() { grep -qs '^booted' "$work/console"; }
+
+end_hanging_boot() {
+  local deadline=$((SECONDS + 180))
+  while [ -p "$work/out" ] && ! has_booted; do
+    if [ $SECONDS -ge $deadline ]; then
+      kill "$(cat "$work/pid")"
+      return
+    fi
+    sleep 0.5
+  done
+}
+
+boot() { # boot: run the machine to its end, and set ended to QEMU's exit status
+  rm -f "$work/console"
+  mkfifo "$work/out"
+  cat "$work/out" &
+  end_hanging_boot &
+
+  ended=0
+  # Without --foreground, QEMU gets a process group of its own and survives an interrupt.
+  timeout --foreground --kill-after=5 "$timeout" "${qemu[@]}" "${machine[@]}" </dev/null 2>"$work/errors" || ended=$?
+
+  (exec 8<>"$work/out") # cat ends also where QEMU never opened it
+  rm "$work/out"
+  wait
+}
+
+# Now and then QEMU 10 leaves a CPU without its timer, and the boot hangs. SCRIPT has not begun then, so a second boot
+# hides no fault of a test.
+boot
+if ! has_booted && [ "$ended" != 124 ]; then
+  tail -n 5 "$work/console" "$work/errors" >&2 || true
+  echo "virtual machine: it did not boot, and gets a second try" >&2
+  boot
+fi
+
 status=$(tr -dc 0-9 2>/dev/null <"$work/status" || true)
 [ -z "$status" ] || exit "$status"
 tail -n 30 "$work/console" "$work/errors" >&2 || true
