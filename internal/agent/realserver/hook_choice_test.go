@@ -92,6 +92,21 @@ func TestCardKeepsXDP(t *testing.T) {
 	check(t, "link of a renamed card without an address", first, xdpLinkID(t))
 }
 
+// TestCardLosesXDP: only an automatic choice keeps a card that it would not choose again.
+func TestCardLosesXDP(t *testing.T) {
+	cfg := newServerWithCard(t)
+	addLink(t, "eth1")
+
+	cfg.Interfaces = []string{"eth0", "eth1"}
+	check(t, "interfaces", []string{"eth0 xdp", "eth1 xdp"}, attachedTo(up1(t, cfg)))
+
+	cfg.Interfaces = []string{"eth0"}
+	check(t, "without the name", []string{"eth0 xdp"}, attachedTo(up1(t, cfg)))
+
+	clampOnly := Config{VIPs: cfg.VIPs, Record: cfg.Record, ClampMSS: true}
+	check(t, "without the tunnel", 0, len(up1(t, clampOnly).Interfaces))
+}
+
 // TestCardKeepsTC begins as 0.3.0 left a card: at TC, and without a note of why.
 func TestCardKeepsTC(t *testing.T) {
 	cfg := newServerWithCard(t)

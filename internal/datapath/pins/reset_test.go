@@ -167,6 +167,22 @@ func TestRelay(t *testing.T) {
 	}
 }
 
+func TestReplaceWithoutRelay(t *testing.T) {
+	const pass = 2
+	f := mountedFolder(t)
+	must.NoError(t, f.create())
+	links.AddVeth(t, "v0", "v1")
+
+	for range 2 {
+		program := returning(t, pass)
+		must.NoError(t, f.AttachNative(program, named(t, "v0")[0]))
+
+		if got, want := links.XDPOn(t, "v0"), links.ProgramID(t, program); got != want {
+			t.Errorf("the interface runs program %d, want %d", got, want)
+		}
+	}
+}
+
 // returning loads a program of the same kind as the director's.
 func returning(t *testing.T, verdict int32) *ebpf.Program {
 	t.Helper()
