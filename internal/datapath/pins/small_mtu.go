@@ -30,7 +30,8 @@ func (d *Devices) withSmallMTU(index int, change func() error) error {
 	return errors.Join(err, d.restoreMTUs(cards))
 }
 
-// restoreMTUs gives these cards their MTUs back, and also the devices above them: a VLAN's falls with its parent's.
+// restoreMTUs restores the MTUs of these cards, and of the devices above them: Linux lowers a VLAN's MTU with its
+// parent's.
 func (d *Devices) restoreMTUs(cards []netlink.Link) (err error) {
 	isOneOfThem := func(card netlink.Link) bool { return slices.Contains(cards, card) }
 

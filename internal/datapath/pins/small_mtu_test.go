@@ -61,6 +61,20 @@ func TestSmallMTU(t *testing.T) {
 	}
 }
 
+// TestRestoreSkipsOtherMTUs: a device that is gone, or still has its MTU, is left alone.
+func TestRestoreSkipsOtherMTUs(t *testing.T) {
+	d, _ := oldVirtio(t)
+	d.settings.SetMTU = func(netlink.Link, int) error { return unix.EPERM }
+	d.settings.Link = func(index int) (netlink.Link, error) {
+		if index == d.IndexOf("vlan") {
+			return nil, unix.ENODEV
+		}
+		return d.ByIndex[index], nil
+	}
+
+	must.NoError(t, d.restoreMTUs(d.Cards(d.IndexOf("eth0"))))
+}
+
 func TestSmallMTUOnlyWhereNeeded(t *testing.T) {
 	d, _ := oldVirtio(t)
 	d.settings.SetMTU = func(netlink.Link, int) error { return unix.EPERM }
