@@ -59,7 +59,7 @@ func DetachProgram(pin string) error {
 	}
 	defer l.Close()
 
-	if err := detachLink(l, pin); err != nil && !errors.Is(err, unix.ENOLINK) { // its interface is gone
+	if err := detachLink(l, pin, devicesIfPhysical); err != nil && !errors.Is(err, unix.ENOLINK) { // its interface is gone
 		return fmt.Errorf("detach %s: %w", filepath.Base(pin), err)
 	}
 
@@ -70,19 +70,34 @@ func DetachProgram(pin string) error {
 }
 
 // detachLink detaches the link of a pin. For XDP, it first announces that a card may be reset.
-func detachLink(l link.Link, pin string) error {
+func detachLink(l link.Link, pin string, readDevices func(index int) (*Devices, error)) error {
 	if !strings.HasPrefix(filepath.Base(pin), LinkPrefix) {
 		return l.Detach()
 	}
 
-	index, _, _ := LinkTarget(pin) // after an error, the index is 0
-	devices, err := devicesIfPhysical(index)
-	if err != nil { // the interface is gone
+	index, _, err := LinkTarget(pin)
+	if err != nil {
+		return err
+	}
+	if index == 0 { // the interface was deleted
 		return l.Detach()
+	}
+
+	devices, err := readDevices(index)
+	if isGone(err) {
+		return l.Detach()
+	}
+	if err != nil { // without the devices, we can't tell whether the driver needs a small MTU
+		return err
 	}
 
 	devices.AnnounceReset(index, "detaching XDP from")
 	return devices.withSmallMTU(index, l.Detach)
+}
+
+// isGone reports whether a lookup failed because the interface was deleted, or has moved to another namespace.
+func isGone(err error) bool {
+	return errors.As(err, new(netlink.LinkNotFoundError))
 }
 
 // devicesIfPhysical is ReadDevices, but returns no devices if this interface has no card. A host may have thousands of

@@ -133,3 +133,39 @@ func TestAttachOverDeletedInterface(t *testing.T) {
 	attachTo(t, f, program, "v0")
 	wantAttached(t, f, links.ProgramID(t, program), "v0 native")
 }
+
+// TestDetachNeedsTheDevices: a failed lookup does not pass for a deleted interface. The program stays.
+func TestDetachNeedsTheDevices(t *testing.T) {
+	f := mountedFolder(t)
+	must.NoError(t, f.create())
+	program := links.PassProgram(t, "pass")
+	links.AddVeth(t, "v0", "v1")
+	attachTo(t, f, program, "v0")
+
+	pin := f.Pin(LinkName("v0"))
+	attached, err := link.LoadPinnedLink(pin, nil)
+	must.NoError(t, err)
+	defer attached.Close()
+
+	err = detachLink(attached, pin, func(int) (*Devices, error) { return nil, unix.ENOBUFS })
+	if !errors.Is(err, unix.ENOBUFS) {
+		t.Errorf("error %v, want ENOBUFS", err)
+	}
+	wantAttached(t, f, links.ProgramID(t, program), "v0 native")
+}
+
+func TestDetachFromDeletedInterface(t *testing.T) {
+	f := mountedFolder(t)
+	must.NoError(t, f.create())
+	links.AddVeth(t, "v0", "v1")
+	attachTo(t, f, links.PassProgram(t, "pass"), "v0")
+	must.NoError(t, netlink.LinkDel(links.Device(t, "v0")))
+
+	must.NoError(t, f.Detach())
+
+	left, err := f.LinkPins()
+	must.NoError(t, err)
+	if len(left) > 0 {
+		t.Errorf("pins are left: %v", left)
+	}
+}

@@ -1,7 +1,6 @@
 package pins
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -54,9 +53,8 @@ func attachmentOf(pin string) (Interface, error) {
 		return a, nil
 	}
 	device, err := netlink.LinkByIndex(index)
-	var moved netlink.LinkNotFoundError // to another namespace: as good as deleted
 	switch {
-	case errors.As(err, &moved):
+	case isGone(err):
 		a.Index = 0
 	case err != nil:
 		return a, fmt.Errorf("look up interface %d (%s): %w", index, a.Name, err)

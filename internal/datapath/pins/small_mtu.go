@@ -35,17 +35,28 @@ func (d *Devices) withSmallMTU(index int, change func() error) error {
 func (d *Devices) restoreMTUs(cards []netlink.Link) (err error) {
 	isOneOfThem := func(card netlink.Link) bool { return slices.Contains(cards, card) }
 
-	for _, was := range slices.Concat(cards, d.All) {
-		if !slices.ContainsFunc(d.Cards(was.Attrs().Index), isOneOfThem) {
+	for _, device := range slices.Concat(cards, d.All) {
+		if !slices.ContainsFunc(d.Cards(device.Attrs().Index), isOneOfThem) {
 			continue
 		}
 
-		is, gone := d.settings.Link(was.Attrs().Index)
-		if gone == nil && is.Attrs().MTU != was.Attrs().MTU {
-			err = errors.Join(err, d.setMTU(was, was.Attrs().MTU))
-		}
+		err = errors.Join(err, d.restoreMTU(device))
 	}
 	return err
+}
+
+// restoreMTU sets the MTU that a device had in the snapshot, unless the device is gone or still has that MTU.
+func (d *Devices) restoreMTU(device netlink.Link) error {
+	current, err := d.settings.Link(device.Attrs().Index)
+	if isGone(err) {
+		return nil
+	}
+	if err == nil && current.Attrs().MTU == device.Attrs().MTU {
+		return nil
+	}
+
+	// After any other failed lookup, the MTU may be low, and setting it does no harm.
+	return d.setMTU(device, device.Attrs().MTU)
 }
 
 func (d *Devices) setMTU(device netlink.Link, mtu int) error {

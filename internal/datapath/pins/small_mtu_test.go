@@ -3,6 +3,7 @@ package pins
 import (
 	"errors"
 	"maps"
+	"math"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -67,12 +68,24 @@ func TestRestoreSkipsOtherMTUs(t *testing.T) {
 	d.settings.SetMTU = func(netlink.Link, int) error { return unix.EPERM }
 	d.settings.Link = func(index int) (netlink.Link, error) {
 		if index == d.IndexOf("vlan") {
-			return nil, unix.ENODEV
+			return netlink.LinkByIndex(math.MaxInt32)
 		}
 		return d.ByIndex[index], nil
 	}
 
 	must.NoError(t, d.restoreMTUs(d.Cards(d.IndexOf("eth0"))))
+}
+
+func TestRestoreAfterFailedLookup(t *testing.T) {
+	d, mtus := oldVirtio(t)
+	want := maps.Clone(mtus)
+	d.settings.Link = func(int) (netlink.Link, error) { return nil, unix.ENOBUFS }
+
+	must.NoError(t, d.withSmallMTU(d.IndexOf("eth0"), func() error { return nil }))
+
+	if diff := cmp.Diff(want, mtus); diff != "" {
+		t.Errorf("MTUs after the change (-want +got):\n%s", diff)
+	}
 }
 
 func TestSmallMTUOnlyWhereNeeded(t *testing.T) {
