@@ -34,7 +34,11 @@ func TestSlowUpgrade(t *testing.T) {
 			c := newCluster(t, lab.Config{Mode: row.mode, Family: row.family})
 			c.balance(row.family, lab.Servers...)
 			c.balanceEcho(row.family, lab.Servers...)
-			c.ipvsadm("--set 900 120 10") // an answer may take as long on a busy machine
+
+			// Closed connections must outlast the storm: a port that is used after its entry has expired counts twice.
+			// On a busy machine, the answer to a datagram may take 10 s.
+			c.ipvsadm("--set 900 900 10")
+
 			before := c.saved()
 			check(t, "upgrade to this version", outcome{Stdout: "The data path already has this version.\n"},
 				c.typed(root, "drover datapath upgrade"))
