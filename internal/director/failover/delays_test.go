@@ -53,3 +53,18 @@ func TestProcessDelays(t *testing.T) {
 		}
 	}
 }
+
+func TestNewQuorumNeedsNoDelay(t *testing.T) {
+	t.Parallel()
+
+	tr := &trackers{processes: map[string]trackState{}}
+	p := &config.TrackProcess{Name: "p", ForkDelay: time.Second, TerminateDelay: time.Second}
+	now := time.Now()
+
+	for _, healthy := range []bool{false, true, false} {
+		tr.updateProcess(p, trackState{healthy: healthy, number: 1}, now)
+		if got := tr.processes["p"].healthy; got != healthy {
+			t.Errorf("healthy is %v, want %v", got, healthy)
+		}
+	}
+}

@@ -87,10 +87,11 @@ func (t *trackers) countProcesses(all []process, err error) (needed []int) {
 }
 
 // updateProcess records the state of a tracked process. A change takes effect once it has lasted for fork_delay if the
-// number of processes rose, and for terminate_delay otherwise.
+// number of processes rose, and for terminate_delay if it fell. If only a reload has changed the quorum, there is no delay, as
+// in keepalived.
 func (t *trackers) updateProcess(p *config.TrackProcess, s trackState, now time.Time) {
 	was, known := t.processes[p.Name]
-	if known && !was.unknown && was.healthy != s.healthy {
+	if known && !was.unknown && was.healthy != s.healthy && was.number != s.number {
 		delay := p.TerminateDelay
 		if s.number > was.number {
 			delay = p.ForkDelay
