@@ -14,9 +14,7 @@ var allowances = []allowance{
 	{entry: "A restart keeps a quorum's state within the hysteresis.", lasts: true, covers: keptQuorum},
 	{entry: "A restart notifies only what has changed,", covers: quietRestart},
 	{entry: "Each change is notified once.", covers: repeatsNotice},
-	{entry: "With `alpha`, any check that fails first causes `notify_down`.", covers: func(m *moment, key string) bool {
-		return m.loads() && m.file.has("alpha") && (m.file.has("HTTP_GET") || m.file.has("FILE_CHECK")) && m.onlyDroverSaysDown(key)
-	}},
+	{entry: "With `alpha`, any check that fails first causes `notify_down`.", covers: firstFailure},
 	{entry: "A live server gets `notify_down` when it leaves, even while the sorry server serves.", covers: func(m *moment, key string) bool {
 		return (m.step() == "stop" || m.step() == "reload") && m.oldFile.has("sorry_server") && m.onlyDroverSaysDown(key)
 	}},
@@ -170,13 +168,27 @@ func repeatsNotice(m *moment, key string) bool {
 	return isNotice(key) && slices.Equal(once, events(m.drover[key]))
 }
 
+// firstFailure covers the notify_down of a server that alpha has kept out since it was configured. A FILE_CHECK can hold the
+// server out until a later step, and then the FIFO must have no line about that server yet.
+func firstFailure(m *moment, key string) bool {
+	if !m.file.has("alpha") || !m.onlyDroverSaysDown(key) {
+		return false
+	}
+
+	if m.loads() {
+		return m.file.has("HTTP_GET") || m.file.has("FILE_CHECK")
+	}
+
+	return m.file.has("FILE_CHECK") && m.told[m.fifoKey(key)] == ""
+}
+
 // briefReturn covers the notifications of a server that keepalived adds for a moment at a reload, and of the quorum that it brings.
 // The reload's own changes of the quorum may follow those.
 func briefReturn(m *moment, key string) bool {
 	if m.step() != "reload" || !m.oldFile.has("FILE_CHECK") || !isNotice(key) {
 		return false
 	}
-	if ours := m.drover.quorumEvents(); ours != "" && m.keepalived.quorumEvents() == "UP, DOWN, "+ours && strings.Contains(key, " VS") {
+	if strings.Contains(key, " VS") && m.quorumFlaps() {
 		return true
 	}
 	cycle := strings.HasSuffix(strings.Join(slices.Compact(events(m.keepalived[key])), ", "), "UP, DOWN") ||
@@ -185,11 +197,32 @@ func briefReturn(m *moment, key string) bool {
 	return cycle && (m.drover[key] == "" || newSorry)
 }
 
-// borrowedQuorum covers a quorum that keepalived gains with such a server, and then keeps by the hysteresis.
+// quorumFlaps reports whether keepalived notifies the quorum back and forth while it revives a server, and ends with Drover's
+// state. Drover may notify one change, and no state that it has notified before.
+func (m *moment) quorumFlaps() bool {
+	if !m.revives() || len(events(m.keepalived.quorumEvents())) < 2 {
+		return false
+	}
+
+	switch before, after := m.told.hasQuorum(), m.keepalived.hasQuorum(); {
+	case before == after:
+		return m.drover.quorumEvents() == ""
+	case after:
+		return m.drover.quorumEvents() == "UP"
+	default:
+		return m.drover.quorumEvents() == "DOWN"
+	}
+}
+
+// borrowedQuorum covers a quorum that keepalived gains with such a server, and then keeps by the hysteresis. If keepalived also
+// leaves its sorry server in place, neither table shows the weights. The sequel's start then judges Drover's table.
 func borrowedQuorum(m *moment, key string) bool {
 	onlyKeepalivedGains := m.keepalived.quorumEvents() == "UP" && m.drover.quorumEvents() == ""
 	brieflyAdds := m.oldFile.has("FILE_CHECK") && m.revives()
-	return strings.Contains(key, " VS") && brieflyAdds && onlyKeepalivedGains && m.withinHysteresis()
+	sorryServes, _ := m.keepalived.serving(m.file)
+	mayKeep := m.withinHysteresis() || sorryServes && m.file.sum("hysteresis") > 0
+
+	return strings.Contains(key, " VS") && brieflyAdds && onlyKeepalivedGains && mayKeep
 }
 
 // falseQuorumLoss covers a loss that keepalived reports in the middle of a reload. It judges the remaining servers by the old

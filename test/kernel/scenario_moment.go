@@ -50,6 +50,9 @@ func (m *moment) differences() []string {
 }
 
 func (m *moment) rule() (r ruling) {
+	if m.quorumRaces() {
+		return ruling{parted: true}
+	}
 	keys := slices.DeleteFunc(m.differences(), m.racesAtResume)
 	if keptQuorum(m, "fifo VS") { // also if both are silent, and no table shows it
 		keys = append(keys, "fifo VS")
@@ -80,9 +83,16 @@ func (m *moment) sequel() (lines []string) {
 }
 
 // racesAtResume reports whether a key has notifications that depend on which of many first checks ends first. The quorum that
-// they lead to does not.
+// they lead to does not, unless quorumRaces.
 func (m *moment) racesAtResume(key string) bool {
 	return m.step() == "resume" && isNotice(key) && m.keepalived.hasQuorum() == m.drover.hasQuorum()
+}
+
+// quorumRaces reports whether the order of the first checks has decided the quorum: a script with misc_dynamic changes a weight
+// while another check fails, and the sum ends within the hysteresis. Each daemon has its own order.
+func (m *moment) quorumRaces() bool {
+	differs := m.keepalived.hasQuorum() != m.drover.hasQuorum()
+	return m.step() == "resume" && differs && m.file.has("misc_dynamic") && m.withinHysteresis()
 }
 
 // unlikeFresh returns a line for each difference between Drover's table and that of a keepalived that has started with the

@@ -167,3 +167,47 @@ func TestScenarioNothingHidden(t *testing.T) {
 		}
 	}
 }
+
+// TestScenarioQuorumFlaps: whatever keepalived notifies while it revives a server, Drover must notify the one real change.
+func TestScenarioQuorumFlaps(t *testing.T) {
+	for name, c := range map[string]struct {
+		told, keepalived, drover string
+		want                     bool
+	}{
+		"it stays up":       {"UP", "DOWN, DOWN, UP", "", true},
+		"it is lost":        {"UP", "DOWN, UP, DOWN", "DOWN", true},
+		"it is gained":      {"DOWN", "UP, DOWN, UP", "UP", true},
+		"Drover misses it":  {"UP", "DOWN, UP, DOWN", "", false},
+		"Drover flaps too":  {"UP", "DOWN, DOWN, UP", "DOWN, UP", false},
+		"Drover repeats it": {"DOWN", "UP, DOWN", "DOWN", false},
+	} {
+		m := moment{
+			history: []string{"start", "reload"}, told: observation{"fifo VS v": c.told},
+			keepalived: observation{"fifo RS r": "UP, DOWN", "fifo VS v": c.keepalived}, drover: observation{"fifo VS v": c.drover},
+		}
+		if got := m.quorumFlaps(); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+func TestScenarioQuorumRaces(t *testing.T) {
+	for name, c := range map[string]struct {
+		step, quorum string
+		want         bool
+	}{
+		"within a hysteresis": {"resume", "3; hysteresis 1", true},
+		"without one":         {"resume", "3", false},
+		"at a later step":     {"server 1 down", "3; hysteresis 1", false},
+	} {
+		live := "server v 203.0.113.211:1"
+		m := moment{
+			history:    []string{c.step},
+			file:       draft{{"V", "quorum " + c.quorum}, {"V > " + serverBlock(1), "weight 3"}, {"V > " + serverBlock(1), "MISC_CHECK > misc_dynamic"}},
+			keepalived: observation{live: "-w 3", "fifo VS v": "UP"}, drover: observation{live: "-w 3"},
+		}
+		if got := m.rule(); got.parted != c.want || (len(got.unlisted) == 0) != c.want {
+			t.Errorf("%s: got %+v", name, got)
+		}
+	}
+}
