@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	maxAccessRules   = 131072 // MAX_ACCESS_RULES in bpf/types.h; row 0 of each half means "no rule"
+	maxAccessRules   = 131072 // MAX_ACCESS_RULES in bpf/maps/types.h; row 0 of each half means "no rule"
 	maxAccessReasons = 4096
 	accessDeny       = 1
 	accessVIP        = 2
@@ -146,7 +146,7 @@ func (t *Table) writeAccess(half uint32, image *accessImage, rows []directorAcce
 	if len(rows) > 0 {
 		t.setUses(usesAccess, usesAccess)
 	}
-	t.invalidateLanes() // the word below can repeat, so it alone does not invalidate cached decisions (bpf/quick_access.h)
+	t.invalidateLanes() // the word below can repeat, so it alone does not invalidate cached decisions (bpf/quick/quick_access.h)
 	atomic.StoreUint32(&t.control.at(0).Access, uint32(len(rows))<<1|half)
 	if len(rows) == 0 {
 		t.setUses(usesAccess, 0)

@@ -6,7 +6,7 @@ import (
 	"github.com/cilium/ebpf"
 )
 
-// The short path counts a rule's hits per CPU, in the map rule_hits (bpf/quick_access.h). They add to the rule's own count.
+// The short path counts a rule's hits per CPU, in the map rule_hits (bpf/quick/quick_access.h). They add to the rule's own count.
 const (
 	hitsPerRow    = uint32(len(directorRuleHits{}.Of))
 	hitRows       = 1 + 2*maxAccessRules/hitsPerRow // row 0 is not used

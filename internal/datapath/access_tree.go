@@ -11,7 +11,7 @@ import (
 )
 
 // Sizes and flag bits of the search trees that find the access rule for a client's address. They mirror ACCESS_* in
-// bpf/types.h and bpf/access.h.
+// bpf/maps/types.h and bpf/admit/access.h.
 const (
 	accessKeys    = 8
 	accessNodes   = 262144

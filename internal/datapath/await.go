@@ -20,7 +20,7 @@ func Await(duration time.Duration) error {
 }
 
 // NoteSyncBehind records in the data path that sync lacks some of the peers' connections. For the next three seconds, the
-// clients of announced VIPs wait longer for theirs before they are reset (bpf/unknown.h). Cost and errors are as for Await.
+// clients of announced VIPs wait longer for theirs before they are reset (bpf/conn/unknown.h). Cost and errors are as for Await.
 func NoteSyncBehind() error {
 	return withPinnedValue(directorMapControls, func(c *directorControl) error {
 		return withPinnedValue(directorMapSyncNews, func(news *directorSyncNews) error {

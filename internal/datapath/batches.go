@@ -8,10 +8,10 @@ import (
 )
 
 // connsOverload is the bit that marks a real server as overloaded. It shares a 64-bit word with the server's connection
-// counters, in the map dest_conns. See CONNS_* in bpf/types.h.
+// counters, in the map dest_conns. See CONNS_* in bpf/maps/types.h.
 const connsOverload = 1 << 63
 
-// isOverloaded reads that bit. Counts below 0 borrow from it: see bpf/thresholds.h.
+// isOverloaded reads that bit. Counts below 0 borrow from it: see bpf/schedule/thresholds.h.
 func isOverloaded(conns uint64) bool { return (conns^conns<<1)&connsOverload != 0 }
 
 // setOverloaded sets or clears it while the programs count.
@@ -23,7 +23,7 @@ func setOverloaded(conns *uint64, to bool) {
 	}
 }
 
-// A tally has the changes to a busy server's counts that one CPU has not yet settled (bpf/tally.h).
+// A tally has the changes to a busy server's counts that one CPU has not yet settled (bpf/schedule/tally.h).
 type tally uint64
 
 func (t tally) slot() uint32 { return uint32(t >> 44) }

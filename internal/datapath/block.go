@@ -23,14 +23,14 @@ const maxServers = lvs.MaxServers
 const spareChunks = 4096
 
 // Schedulers that pick the least loaded server split a service's servers into groups, and cache the best
-// server of each group (bpf/least.h).
+// server of each group (bpf/schedule/least.h).
 const (
 	maxGroups    = 64 // GROUPS
 	groupServers = 16 // in a list that the first release wrote
 	chunkMinima  = 4  // CHUNK_MINIMA
 )
 
-// Flags that modify how a scheduler compares servers: RULE_* in bpf/types.h.
+// Flags that modify how a scheduler compares servers: RULE_* in bpf/maps/types.h.
 const (
 	ruleIdleFirst = 1
 	ruleOverflow  = 2
@@ -56,7 +56,7 @@ var schedulers = map[string]struct {
 	number     directorScheduler
 	unweighted bool      // any weight but 0 counts as 1
 	costs      [3]uint32 // cost of an active connection, cost of an inactive one, base cost
-	rule       uint32    // RULE_* of bpf/types.h
+	rule       uint32    // RULE_* of bpf/maps/types.h
 }{
 	"rr":  {number: directorSchedulerSCHED_RR, unweighted: true},
 	"wrr": {number: directorSchedulerSCHED_WRR},
@@ -172,7 +172,7 @@ func (v serverList) buckets() []uint64 {
 	return words
 }
 
-// minima returns zeroed space for the tournament tree that finds the least loaded server (bpf/least.h). Each leaf of the
+// minima returns zeroed space for the tournament tree that finds the least loaded server (bpf/schedule/least.h). Each leaf of the
 // tree stands for a group of servers. minima also sets head.Step to the group size: the smallest that needs at most
 // maxGroups groups.
 func (v serverList) minima(head *directorBlockHead) []uint64 {

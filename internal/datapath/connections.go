@@ -10,7 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// Parts of a connection's state word: STATE_* in bpf/conn.h.
+// Parts of a connection's state word: STATE_* in bpf/maps/conn.h.
 const (
 	stateMask         = 0xf
 	stateOwnPort      = 1 << 4
@@ -30,7 +30,7 @@ const (
 	stateSpliced         = 1 << 61
 )
 
-// familyTemplate marks an entry as a persistence template. It is FAMILY_TEMPLATE in bpf/addr.h.
+// familyTemplate marks an entry as a persistence template. It is FAMILY_TEMPLATE in bpf/packet/addr.h.
 const familyTemplate = 0x80
 
 func lifeOf(word uint64) directorLife {

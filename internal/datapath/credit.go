@@ -7,7 +7,7 @@ import (
 	"github.com/cilium/ebpf"
 )
 
-// creditBatch returns how many new connections a CPU adds to the table's shared counts at a time (bpf/credit.h). A CPU
+// creditBatch returns how many new connections a CPU adds to the table's shared counts at a time (bpf/table/credit.h). A CPU
 // holds less than two batches, so all together hold less than 1/2048 of the table.
 func creditBatch(connections uint32, cpus int) uint32 {
 	return max(1, min(64, connections/4096/uint32(cpus)))

@@ -7,7 +7,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// Bits of a destination's flags: DEST_* in bpf/types.h.
+// Bits of a destination's flags: DEST_* in bpf/maps/types.h.
 const (
 	destUsed      = 0x1
 	destAvailable = 0x2
@@ -22,7 +22,7 @@ const (
 )
 
 // updateOverload sets or clears a server's overload flag after its thresholds were edited, as ip_vs does.
-// bpf/thresholds.h does the same when the number of connections changes.
+// bpf/schedule/thresholds.h does the same when the number of connections changes.
 func (t *Table) updateOverload(slot, upper, lower uint32) {
 	word := &t.destConns.at(slot).Word
 	n := t.connCounts(slot)

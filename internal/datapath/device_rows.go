@@ -7,7 +7,7 @@ import (
 	"github.com/cilium/ebpf"
 )
 
-// Flags of a device: DEVICE_* in bpf/types.h.
+// Flags of a device: DEVICE_* in bpf/maps/types.h.
 const (
 	deviceTX       = 0x1
 	deviceTakes    = 0x4
@@ -15,7 +15,7 @@ const (
 	devicePaused   = 0x300 // the programs set and clear these
 )
 
-// How an interface finds its row: see bpf/device.h.
+// How an interface finds its row: see bpf/forward/device.h.
 const (
 	maxDevices     = 8192
 	lowRows        = 63
@@ -60,7 +60,7 @@ func candidateRows(index uint32) iter.Seq[uint32] {
 	}
 }
 
-// mix is the hash function of bpf/entry.h.
+// mix is the hash function of bpf/table/entry.h.
 func mix(hash, value uint64) uint64 {
 	hash = (hash ^ value) * 0x9e3779b97f4a7c15
 	return hash ^ hash>>32

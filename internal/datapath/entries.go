@@ -10,7 +10,7 @@ import (
 )
 
 // The connection table's entries are grouped into sets, and the sets into rows. Each set has one word, with a 7-bit tag
-// for each of its entries. See bpf/set.h.
+// for each of its entries. See bpf/table/set.h.
 const (
 	setEntries = 8
 	rowSets    = 8
@@ -52,7 +52,7 @@ func (e entries) close() error {
 func (e entries) capacity() uint32 { return uint32(len(e.elements) - 1) }
 
 // used yields the indexes of the connection table's occupied entries in ascending order, starting above the given index.
-// It reads only the 7-bit tags that say which entries are occupied (bpf/set.h), not the entries themselves.
+// It reads only the 7-bit tags that say which entries are occupied (bpf/table/set.h), not the entries themselves.
 func (e entries) used(after uint32) iter.Seq[uint32] {
 	return func(yield func(uint32) bool) {
 		for row := after / rowEntries; row*rowEntries < e.capacity(); row++ {
@@ -93,7 +93,7 @@ func usedTags(word uint64) uint64 {
 
 // inheritEntries initializes the map "sets", which has a tag for each entry of the connection table, in an upgrade from a
 // version without that map. It tags every entry as inherited. The BPF timer later retags each as free or in use
-// (bpf/inherit.h).
+// (bpf/table/inherit.h).
 func inheritEntries(maps *directorMaps) error {
 	e, err := mapEntries(maps)
 	if err != nil {

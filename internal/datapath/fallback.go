@@ -11,12 +11,12 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
-// TC does the work of a driver that fails at XDP: see bpf/receipt.h and bpf/pause.h. This file reports that.
+// TC does the work of a driver that fails at XDP: see bpf/hook/receipt.h and bpf/forward/pause.h. This file reports that.
 
 // missedMemory is for how long TC counts as carrying an interface's traffic after it took a frame that XDP had missed, in ms.
 const missedMemory = 10_000
 
-// clockSkew is CLOCK_SKEW of bpf/maps.h, in ms.
+// clockSkew is CLOCK_SKEW of bpf/maps/maps.h, in ms.
 const clockSkew = 1000
 
 // A fallback says why TC carries the traffic of an interface that has XDP attached.

@@ -17,7 +17,7 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// Times of bpf/pause.h, in ms.
+// Times of bpf/forward/pause.h, in ms.
 const (
 	firstPause   = 5000
 	longestPause = 640_000

@@ -9,7 +9,7 @@ import (
 	"github.com/cilium/ebpf"
 )
 
-// laneOutcomes lists the packet outcomes that a lane counts, in the order of enum lane_way in bpf/lanes.h. A lane is
+// laneOutcomes lists the packet outcomes that a lane counts, in the order of enum lane_way in bpf/quick/lanes.h. A lane is
 // one CPU's forwarding cache for one server. Packets that use it take the "short path" through the programs.
 var laneOutcomes = [len(directorLane{}.Packets)]directorOutcome{
 	directorOutcomeOUTCOME_FORWARD_ROUTE, directorOutcomeOUTCOME_FORWARD_MASQ_IN, directorOutcomeOUTCOME_FORWARD_TUNNEL,
@@ -23,7 +23,7 @@ func lanesFor(connections uint32, cpus int) uint32 {
 	return 1 << (bits.Len32(n) - 1)
 }
 
-// invalidateLanes discards the per-CPU forwarding caches (bpf/lanes.h), so that the short path rereads services,
+// invalidateLanes discards the per-CPU forwarding caches (bpf/quick/lanes.h), so that the short path rereads services,
 // servers and settings.
 func (t *Table) invalidateLanes() { atomic.AddUint32(&t.control.at(0).Changes, 1) }
 

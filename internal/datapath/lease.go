@@ -12,7 +12,7 @@ import (
 )
 
 // putLease sets how long this host answers ARP and neighbour solicitations for a VIP unless the lease is renewed
-// (bpf/lease.h). A duration of 0 or less removes the lease: the host then answers as long as it has the address.
+// (bpf/hook/lease.h). A duration of 0 or less removes the lease: the host then answers as long as it has the address.
 func (t *Table) putLease(vip netip.Addr, duration time.Duration) error {
 	if duration > 0 {
 		if err := t.maps.Leases.Put(mapped(vip), leaseDeadline(duration)); err != nil {

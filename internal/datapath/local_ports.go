@@ -8,7 +8,7 @@ import (
 
 const (
 	ephemeralPorts = "net/ipv4/ip_local_port_range" // IPv6 uses it too
-	firstLocalPort = 1024                           // FIRST_LOCAL_PORT in bpf/ports.h
+	firstLocalPort = 1024                           // FIRST_LOCAL_PORT in bpf/fullnat/ports.h
 	lastLocalPort  = 65535
 	fewestPorts    = 4096 // with fewer outside the ephemeral range, FULLNAT uses ports inside it
 )

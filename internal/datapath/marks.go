@@ -9,7 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-const maxMarkRules = 256 // MAX_MARK_RULES of bpf/types.h
+const maxMarkRules = 256 // MAX_MARK_RULES of bpf/maps/types.h
 
 // MaxMarkRules is how many mark rules the data path holds.
 const MaxMarkRules = maxMarkRules

@@ -7,7 +7,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-const stateReset = 1 << 7 // STATE_FLAG_RESET of bpf/conn.h
+const stateReset = 1 << 7 // STATE_FLAG_RESET of bpf/maps/conn.h
 
 // CountOpen counts a server's connections that are still in use. A TCP connection counts until both sides have closed
 // it; with direct routing and tunnels, which show only the client's packets, until the client has. SCTP counts until it

@@ -92,7 +92,7 @@ func TestFirstBuffer(t *testing.T) {
 	})
 }
 
-// receiptTime is RECEIPT_TIME of bpf/receipt.h, in ms.
+// receiptTime is RECEIPT_TIME of bpf/hook/receipt.h, in ms.
 const receiptTime = 1000
 
 // TestMissedFrames: TC forwards what never met XDP, and status then names TC. What XDP has passed takes the path once.

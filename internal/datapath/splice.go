@@ -13,7 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// spliceFlags are the settings that make a service's connections splices: see bpf/splice_state.h.
+// spliceFlags are the settings that make a service's connections splices: see bpf/splice/splice_state.h.
 const spliceFlags = lvs.SynProxy | lvs.ProxyProtocol
 
 const (
@@ -22,7 +22,7 @@ const (
 	synAckRows    = 16384 // SYN_ACKS
 )
 
-// Lend passes the data path a packet in which to repeat the SYN proxy's overdue SYNs and SYN-ACKs (bpf/overdue.h). Nothing
+// Lend passes the data path a packet in which to repeat the SYN proxy's overdue SYNs and SYN-ACKs (bpf/splice/overdue.h). Nothing
 // is sent if none is overdue. Lend takes no lock, and returns fs.ErrNotExist if no data path is loaded.
 func Lend() error {
 	own, err := ownFolder()

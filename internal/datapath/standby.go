@@ -37,7 +37,7 @@ func (t *Table) SetStandby(vip netip.Addr, standby bool) error {
 	return t.putStandby(VIP{Addr: vip, Standby: standby})
 }
 
-// leavingUnit is LEAVING_UNIT of bpf/maps.h.
+// leavingUnit is LEAVING_UNIT of bpf/maps/maps.h.
 const leavingUnit = 100 * time.Millisecond
 
 func (t *Table) putStandby(v VIP) error {

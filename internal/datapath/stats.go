@@ -70,7 +70,7 @@ func (s directorStats) minus(o directorStats) directorStats {
 	}
 }
 
-// rateShift is the number of fractional bits in a stored rate: RATE_SHIFT in bpf/types.h.
+// rateShift is the number of fractional bits in a stored rate: RATE_SHIFT in bpf/maps/types.h.
 const rateShift = 10
 
 // rate converts fixed-point rate estimates to the rounded integers that ipvsadm prints.

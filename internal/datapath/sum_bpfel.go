@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xd06c29c2
+	directorCRC = 0x4f276a64
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xda2ff8d3b8a9f165
+	directorSum = 0x748353cccebd8c2c
 )

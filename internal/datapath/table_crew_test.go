@@ -93,7 +93,7 @@ func (w *worker) inject(ifindex int, frame []byte) (verdict uint32, out []byte, 
 }
 
 // resolve does the kernel's part for a frame that XDP has handed to its neighbour code: it fills in the destination MAC.
-// Each neighbour gets one such frame every five seconds (bpf/question.h).
+// Each neighbour gets one such frame every five seconds (bpf/forward/question.h).
 func (w *worker) resolve(frame []byte) error {
 	var question directorQuestion
 	ticket := binary.LittleEndian.Uint32(frame[2:]) >> 1

@@ -3,7 +3,7 @@ package datapath
 import "github.com/drover-lvs/drover/internal/lvs"
 
 // A server's tunnel settings are packed into one word, so that no packet sees half of a change: type, flags
-// << 8, port << 16. See TUNNEL_* in bpf/types.h.
+// << 8, port << 16. See TUNNEL_* in bpf/maps/types.h.
 const (
 	tunnelFlagsShift = 8
 	tunnelPortShift  = 16

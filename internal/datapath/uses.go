@@ -2,7 +2,7 @@ package datapath
 
 import "sync/atomic"
 
-// These mirror USES_* in bpf/control.h. The programs skip the work for a feature whose bit is clear.
+// These mirror USES_* in bpf/maps/control.h. The programs skip the work for a feature whose bit is clear.
 const (
 	usesMarks     = 0x1
 	usesAccess    = 0x2

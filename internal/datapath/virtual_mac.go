@@ -9,7 +9,7 @@ import (
 )
 
 // ingressVirtual flags an interface on which this host is MASTER of a virtual router with its own MAC (INGRESS_VIRTUAL
-// in bpf/own_mac.h).
+// in bpf/hook/own_mac.h).
 const ingressVirtual = 1 << 48
 
 // virtualMACFlags returns the flag ingressVirtual for each parent of a macvlan that is up and has a VRRP virtual MAC.

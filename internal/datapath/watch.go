@@ -17,13 +17,13 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// The modes of watching packets: WATCH_* in bpf/control.h.
+// The modes of watching packets: WATCH_* in bpf/maps/control.h.
 const (
 	watchTrace   = 1
 	watchCapture = 2
 )
 
-// Two values of enum tcp_event in bpf/packet.h.
+// Two values of enum tcp_event in bpf/packet/packet.h.
 const eventFIN, eventRST = 1, 3
 
 // watchLease is how long the programs keep emitting events after the watcher's last renewal, in ms.

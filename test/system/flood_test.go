@@ -65,7 +65,7 @@ func TestSlowFlood(t *testing.T) {
 		t.Errorf("%d of 1000 established connections lost, %d new ones served", lost, served)
 	}
 	// An entry that gave its place to another rests for seconds, and is in use until then: none does so where less
-	// than a quarter is free (has_spare in bpf/half_open.h).
+	// than a quarter is free (has_spare in bpf/table/half_open.h).
 	if used := uint64(status.Connections); used > uint64(status.Capacity)*3/4 || status.MemoryBytes != memory {
 		t.Errorf("%d of %d entries in use, memory %d, before %d", used, status.Capacity, status.MemoryBytes, memory)
 	}

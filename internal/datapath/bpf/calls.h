@@ -2,11 +2,11 @@
 /* The programs that Go calls. They see no packet. */
 #pragma once
 
-#include "access.h"
-#include "adopt.h"
-#include "mark.h"
-#include "sweep.h"
-#include "twochoices.h"
+#include "admit/access.h"
+#include "conn/adopt.h"
+#include "admit/mark.h"
+#include "timer/sweep.h"
+#include "schedule/twochoices.h"
 
 /* start_timer starts the timer, or takes over an older version's timer from its next tick on. It runs a tick itself
  * only if the timer is new, when no other tick can be running. */

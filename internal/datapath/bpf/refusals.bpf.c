@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause)
 /* Frames that XDP sent and a driver refused. That happens after the XDP program has ended, and only the kernel's
  * tracepoints tell of it (include/trace/events/xdp.h). They fire for every XDP program on the machine. */
-#include "pause.h"
+#include "forward/pause.h"
 
 char _license[] SEC("license") = "Dual BSD/GPL";
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause)
-/* The object for TC: the director's path once more (see hook.h), and the hooks that do what XDP can't. It runs over
+/* The object for TC: the director's path once more (see hook/hook.h), and the hooks that do what XDP can't. It runs over
  * the maps of the director's object.
  *
  * The hooks see all of the host's own traffic. They write packets only by helpers, so the kernel need not unshare
@@ -7,8 +7,8 @@
 #define HOOK_TC
 #include "director.bpf.c"
 
-#include "egress.h"
-#include "pieces.h"
+#include "local/egress.h"
+#include "fragment/pieces.h"
 
 /* send_handed sends a frame that XDP has handed over. XDP has counted it. */
 static __always_inline int send_handed(struct __sk_buff *skb, void *frame)

@@ -6,7 +6,7 @@ import (
 	"github.com/cilium/ebpf/asm"
 )
 
-// KeepFences says whether the programs run with their memory fences (FENCE in bpf/order.h). amd64 needs none. Tests set
+// KeepFences says whether the programs run with their memory fences (FENCE in bpf/maps/order.h). amd64 needs none. Tests set
 // it, to run there what arm64 runs.
 var KeepFences = runtime.GOARCH != "amd64"
 

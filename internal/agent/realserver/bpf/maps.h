@@ -6,7 +6,7 @@
 #include <linux/types.h>
 #include <bpf/bpf_helpers.h>
 
-#include "checksum.h" /* and union addr */
+#include "packet/checksum.h" /* and union addr */
 
 enum outcome {
 	OUTCOME_DECAP_IPIP,
