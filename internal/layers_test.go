@@ -72,9 +72,11 @@ var layers = []layer{
 
 	{"ipvs", []string{"sys/atomicfile", "sys/sysctl", "lvs", "net/connsync"}},
 
-	{"datapath/pins", []string{"text/shell", "sys/ethtool", "sys/namespace", "sys/rtnl", "sys/sysctl", "lvs"}},
+	{"datapath/pins", []string{"text/shell", "sys/atomicfile", "sys/ethtool", "sys/namespace", "sys/rtnl", "sys/sysctl", "lvs"}},
 	{"datapath/loader", nil},
-	{"datapath", []string{"sys/sleep", "text/english", "sys/atomicfile", "sys/namespace", "sys/rtnl", "sys/sysctl", "lvs", "lvs/schedule", "datapath/pins", "datapath/loader"}},
+	{"datapath/nexthop", nil},
+	{"datapath/loopback", []string{"sys/rtnl", "sys/sysctl", "datapath/pins"}},
+	{"datapath", []string{"sys/sleep", "text/english", "sys/namespace", "sys/sysctl", "lvs", "lvs/schedule", "datapath/pins", "datapath/loader", "datapath/nexthop", "datapath/loopback"}},
 	{"datapath/active", []string{"sys/atomicfile", "sys/namespace", "sys/sleep", "lvs", "lvs/ipvsadm", "net/connsync", "ipvs", "datapath/pins", "datapath"}},
 	{"datapath/admin", []string{"lvs/firewall", "lvs/ipvsadm", "net/syncdaemon", "datapath/pins", "datapath", "datapath/active"}},
 	{"datapath/drain", []string{"lvs", "datapath", "datapath/active"}},

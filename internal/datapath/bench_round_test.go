@@ -8,6 +8,7 @@ import (
 
 	"github.com/cilium/ebpf"
 
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/test/bench/rounds"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -38,7 +39,7 @@ func newBench(t *testing.T, g *benchObjects, c benchCase, capacity uint32) *benc
 	b.rig = newRig(t, capacity)
 	pinToCPU(t, 0)
 	if c.forward == byTunnel || c.forward == byFullNAT {
-		b.table.network = newKernelNetwork() // it knows the director's address towards the servers
+		b.table.network = new(nexthop.Resolver) // it knows the director's address towards the servers
 	}
 	allowTX(t, b.objects.Devices, c.oneArm)
 	b.tune("half_open_max", "100") // all SYNs come before the first ACK

@@ -64,7 +64,7 @@ func (f folder) editCardNotes(edit func(cardNotes)) error {
 	}
 
 	edit(notes)
-	if err := writeState(f.CardsPath(), notes); err != nil {
+	if err := pins.WriteState(f.CardsPath(), notes); err != nil {
 		return fmt.Errorf("save the notes about cards: %w", err)
 	}
 	return nil

@@ -294,7 +294,7 @@ func (t *Table) updateNeighbors(tx *transaction, changed []*stagedService) {
 		}
 	}
 	if len(added)+len(gone) > 0 {
-		t.network.serversChanged(added, gone, t.addresses)
+		t.network.ServersChanged(added, gone, t.addresses)
 	}
 }
 

@@ -159,3 +159,18 @@ func setNext(d *directorDest, to *directorDest, block uint32, zero bool) {
 
 // clearNext drops the settings that a commit has staged for a real server, after they were applied or abandoned.
 func clearNext(d *directorDest) { atomic.StoreUint32(&d.Next.Block, 0) }
+
+// addresses returns the addresses of the real servers of all services.
+func (t *Table) addresses() map[netip.Addr]bool {
+	all := map[netip.Addr]bool{}
+	rows := t.servers()
+	for i := range rows {
+		if d := &rows[i]; d.Flags&destAvailable != 0 {
+			all[d.address()] = true
+		}
+	}
+	return all
+}
+
+// address returns the server's IP address in its own family, which may differ from the service's.
+func (d *directorDest) address() netip.Addr { return netip.AddrFrom16(d.Addr.Byte).Unmap() }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -134,8 +135,8 @@ func TestOwnAddress(t *testing.T) {
 	s.Local = lvs.NewLocalAddresses(families[1].host(localHost))
 	r.addFullNAT(s, p.server())
 	r.refusesPort(p, clientPort, "no_source") // this table knows no routes
-	r.table.network = newKernelNetwork()
-	defer r.table.network.close()
+	r.table.network = new(nexthop.Resolver)
+	defer r.table.network.Close()
 	must.NoError(t, r.table.EditDestination(s.ServiceKey, p.server()))
 	if local := r.openFullNAT(p, lvs.TCP, clientPort).reply.to; local.Addr() != p.back.director() || local.Port() < 61000 {
 		t.Errorf("the connection comes from %v, want %v and a port above 60999", local, p.back.director())

@@ -8,6 +8,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
@@ -160,8 +161,8 @@ func TestFullNATOffloads(t *testing.T) {
 // TestFullNATToLocalServer: a server on the director needs no local address, and sees the client.
 func TestFullNATToLocalServer(t *testing.T) {
 	r := newRig(t, 4096)
-	r.table.network = newKernelNetwork()
-	defer r.table.network.close()
+	r.table.network = new(nexthop.Resolver)
+	defer r.table.network.Close()
 	p := fullNATPools[0]
 	server := p.server()
 	server.Addr = netip.AddrPortFrom(p.back.director(), serverPort)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/cilium/ebpf"
 
+	"github.com/drover-lvs/drover/internal/datapath/loopback"
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
@@ -83,7 +85,7 @@ func (f folder) load(o Options, interfaces []Interface) (*Loaded, error) {
 	}
 	warnings, err := f.loadAll(o, interfaces)
 	if err != nil {
-		return nil, errors.Join(err, f.restoreForwarding(), f.unhook(), f.restoreCards(), f.Remove())
+		return nil, errors.Join(err, loopback.Restore(f.Folder), f.unhook(), f.restoreCards(), f.Remove())
 	}
 	return f.loaded(warnings, false)
 }
@@ -100,7 +102,7 @@ func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, e
 	if err := checkCapacity(o.Connections); err != nil {
 		return nil, err
 	}
-	if warnings, err = f.enableForwarding(); err != nil {
+	if warnings, err = loopback.Configure(f.Folder); err != nil {
 		return nil, err
 	}
 
@@ -173,7 +175,7 @@ func (f folder) loadMore(o Options, interfaces []Interface) (*Loaded, error) {
 		return nil, err
 	}
 	// Writing 0 to ip_forward may have switched it off since the load.
-	warnings, err := f.enableForwarding()
+	warnings, err := loopback.Configure(f.Folder)
 	if err != nil {
 		return nil, err
 	}
@@ -295,8 +297,8 @@ func (f folder) unload() error {
 			}
 		}
 	}
-	err := errors.Join(f.unhook(), f.restoreForwarding(), f.restoreCards())
-	newKernelNetwork().serversChanged(nil, servers, func() map[netip.Addr]bool { return nil })
+	err := errors.Join(f.unhook(), loopback.Restore(f.Folder), f.restoreCards())
+	new(nexthop.Resolver).ServersChanged(nil, servers, func() map[netip.Addr]bool { return nil })
 	return errors.Join(err, f.Remove())
 }
 

@@ -10,7 +10,7 @@ import (
 func (t *Table) localFlags(d *directorDest) uint8 {
 	addr := d.address()
 	switch {
-	case !t.network.isLocal(addr):
+	case !t.network.IsLocal(addr):
 		return 0
 	case addr.IsLoopback():
 		return destLocal | destLoopback

@@ -6,6 +6,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
+	"github.com/drover-lvs/drover/internal/datapath/loopback"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
@@ -38,7 +39,7 @@ func TestOpenSettles(t *testing.T) {
 		what   string
 		change func() error
 	}{
-		{"a sysctl", func() error { return writeSettings(map[string]string{forwardingSettings[0]: "0"}) }},
+		{"a sysctl", func() error { return writeSettings(map[string]string{loopback.Sysctls[0]: "0"}) }},
 		{"a MAC", func() error { return netlink.LinkSetHardwareAddr(links.Device(t, frontName), mac) }},
 		{"an MTU", func() error { return netlink.LinkSetMTU(links.Device(t, backName), 1400) }},
 		{"an interface that goes", func() error { return netlink.LinkDel(links.Device(t, backName)) }},

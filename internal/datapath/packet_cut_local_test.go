@@ -6,6 +6,7 @@ import (
 
 	"github.com/cilium/ebpf"
 
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -22,8 +23,8 @@ func (r *rig) atEgress(program *ebpf.Program, frame []byte) []byte {
 // TestFragmentsOfLocalServer: the host fragments a NAT server's reply before Drover sees it. Each fragment gets the VIP.
 func TestFragmentsOfLocalServer(t *testing.T) {
 	r := newRig(t, 4096)
-	r.table.network = newKernelNetwork()
-	defer r.table.network.close()
+	r.table.network = new(nexthop.Resolver)
+	defer r.table.network.Close()
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		server := f.destination(serverPort, lvs.Masquerade, 1)
 		server.Addr = netip.AddrPortFrom(f.director(), serverPort)

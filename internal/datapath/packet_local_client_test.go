@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -13,7 +14,7 @@ import (
 func TestLocalClientHasAlias(t *testing.T) {
 	const lo, aliasPort = 1, clientPort - 32256
 	r := newRig(t, 4096)
-	r.tc, r.table.network = r.borrowed.programsAtTC(t), newKernelNetwork()
+	r.tc, r.table.network = r.borrowed.programsAtTC(t), new(nexthop.Resolver)
 	none := net.HardwareAddr{0, 0, 0, 0, 0, 0}
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		r.addService(f.service(p, routePort), f.destination(routePort, lvs.DirectRoute, 1))
@@ -40,7 +41,7 @@ func TestLocalClientHasAlias(t *testing.T) {
 func TestLocalClientGetsFragments(t *testing.T) {
 	const lo, aliasPort = 1, clientPort - 32256
 	r, f := newRig(t, 4096), families[0]
-	r.tc, r.table.network = r.borrowed.programsAtTC(t), newKernelNetwork()
+	r.tc, r.table.network = r.borrowed.programsAtTC(t), new(nexthop.Resolver)
 	none := net.HardwareAddr{0, 0, 0, 0, 0, 0}
 	r.addService(f.service(lvs.UDP, masqPort), f.destination(serverPort, lvs.Masquerade, 1))
 	request := f.request(lvs.UDP, masqPort)

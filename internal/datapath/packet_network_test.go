@@ -9,6 +9,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/datapath/loopback"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/links"
@@ -27,7 +28,7 @@ func TestForwardingSwitchedOff(t *testing.T) {
 		for _, when := range []string{"on", "off"} {
 			if when == "off" {
 				must.NoError(t, writeSettings(off))
-				for _, name := range forwardingSettings {
+				for _, name := range loopback.Sysctls {
 					if value, err := sysctl.Get(name); err != nil || value != "0" {
 						t.Fatalf("%s is %q, %v: the kernel does not carry the switch over to lo", name, value, err)
 					}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -15,8 +16,8 @@ import (
 func TestOptionsOnThisHost(t *testing.T) {
 	const localPort = 8001
 	r := newScene(t)
-	r.table.network = newKernelNetwork()
-	defer r.table.network.close()
+	r.table.network = new(nexthop.Resolver)
+	defer r.table.network.Close()
 	tc := r.borrowed.programsAtTC(t)
 
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {

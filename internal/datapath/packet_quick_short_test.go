@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -98,7 +99,7 @@ func (s shortService) rules(random *rand.Rand) []lvs.AccessRule {
 // playShort returns all that can be seen of a seeded run of short connections. The table is small, so that sets fill up.
 func playShort(t *testing.T, seed uint64, short bool) (seen []string) {
 	r, random := newRig(t, 256), rand.New(rand.NewPCG(seed, 1))
-	r.table.network, r.linear = newKernelNetwork(), true
+	r.table.network, r.linear = new(nexthop.Resolver), true
 	services := shortServices(r, random)
 	if !short {
 		r.table.control.at(0).Watch = watchTrace

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -134,7 +135,7 @@ func (r *rig) books() string {
 // playQuick returns all that can be seen of a seeded run, and how many packets took a lane.
 func playQuick(t *testing.T, seed uint64, short bool) (seen []string, inLanes uint64) {
 	r, random := newRig(t, 4096), rand.New(rand.NewPCG(seed, 0))
-	r.table.network, r.linear = newKernelNetwork(), true
+	r.table.network, r.linear = new(nexthop.Resolver), true
 	flows := quickFlows(r, random)
 	if !short {
 		r.table.control.at(0).Watch = watchTrace // a trace needs the full path

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -59,7 +60,7 @@ func parseWireFrame(t *testing.T, text string) wireFrame {
 func newTunnelScene(t *testing.T) *rig {
 	t.Helper()
 	r := newScene(t)
-	r.table.network = newKernelNetwork()
+	r.table.network = new(nexthop.Resolver)
 	for _, p := range tunnelPools() {
 		for _, protocol := range protocols {
 			r.addService(p.inner.service(protocol, p.port), p.server)

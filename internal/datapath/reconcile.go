@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/datapath/loopback"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
@@ -159,9 +160,9 @@ func (f folder) reconcile(n needs) (*Health, error) {
 		h.warn(f.writeRoster(s.roster))
 	}
 	if s.staleSysctl {
-		warnings, h.Sysctls = f.enableForwarding()
+		warnings, h.Sysctls = loopback.Configure(f.Folder)
 		h.Warnings, h.SetSysctls = append(h.Warnings, warnings...), h.Sysctls == nil
-		h.NoNextHops = h.Sysctls != nil && !areSet(nextHopSettings)
+		h.NoNextHops = h.Sysctls != nil && !loopback.FindsNextHops()
 	}
 	h.warn(f.moveToXDP(postponed, n, h))
 	for at, i := range h.Attached {

@@ -36,7 +36,7 @@ func (t *Table) loadState() error {
 	if err := t.repairVirtuals(); err != nil {
 		return err
 	}
-	t.network.lookUp(slices.Collect(maps.Keys(t.addresses())))
+	t.network.Prefetch(slices.Collect(maps.Keys(t.addresses())))
 	t.refreshSources()
 	t.refreshLocal()
 	t.reconcileUses()

@@ -7,6 +7,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netns"
 
+	"github.com/drover-lvs/drover/internal/datapath/loopback"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/links"
@@ -42,11 +43,11 @@ func TestSwitchesAreSetAgain(t *testing.T) {
 	must.NoError(t, writeSettings(map[string]string{"net/ipv4/ip_forward": "0"}))
 	table, err := Open(true)
 	must.NoError(t, err)
-	during, err := sysctl.Get(forwardingSettings[0])
+	during, err := sysctl.Get(loopback.Sysctls[0])
 	must.NoError(t, err)
 	must.NoError(t, table.Close())
 	must.NoError(t, Unload())
-	after, err := sysctl.Get(forwardingSettings[0])
+	after, err := sysctl.Get(loopback.Sysctls[0])
 	must.NoError(t, err)
 	if diff := cmp.Diff([2]string{"1", "0"}, [2]string{during, after}); diff != "" {
 		t.Errorf("forwarding on lo: with a table open, unloaded (-want +got):\n%s", diff)

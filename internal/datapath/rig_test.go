@@ -8,6 +8,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/datapath/loopback"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -67,7 +68,7 @@ func newRig(t *testing.T, connections uint32) *rig {
 	links.AddRoute(t, "203.0.113.0/24", "192.0.2.254")
 	links.AddRoute(t, "2001:db8:1::/64", "2001:db8:2::fe")
 	addServerNeighbours(t, r.back)
-	must.NoError(t, writeSettings(map[string]string{forwardingSettings[0]: "1", forwardingSettings[1]: "1"}))
+	must.NoError(t, writeSettings(map[string]string{loopback.Sysctls[0]: "1", loopback.Sysctls[1]: "1"}))
 	r.borrowed = borrowObjects(t, connections)
 	r.objects = r.borrowed.directorObjects
 	if atTC(t) {

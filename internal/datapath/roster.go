@@ -46,7 +46,7 @@ func (f folder) readRoster(devices *pins.Devices, attached ifaceHooks) (r roster
 }
 
 func (f folder) writeRoster(r roster) error {
-	if err := writeState(f.RosterPath(), r); err != nil {
+	if err := pins.WriteState(f.RosterPath(), r); err != nil {
 		return fmt.Errorf("save the names of the interfaces: %w", err)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/datapath/loopback"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 )
@@ -22,7 +23,7 @@ var shared struct {
 // calls stop, the process must use only the data path of the calling thread's network namespace. Maps that are no longer
 // pinned are closed at the next read, or within five seconds.
 func KeepOpen() (stop func()) {
-	settings := sysctl.Open(forwardingSettings)
+	settings := sysctl.Open(loopback.Sysctls)
 	share(settings)
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
@@ -113,10 +114,10 @@ func unshare(matches func(*view) bool) {
 	_ = old.close() // it was only read
 }
 
-// forwardingIsSet reports whether all forwardingSettings are 1.
+// forwardingIsSet reports whether all loopback.Sysctls are 1.
 func forwardingIsSet() bool {
 	shared.mu.Lock()
 	settings := shared.settings
 	shared.mu.Unlock()
-	return settings.AllAre("1") || areSet(forwardingSettings)
+	return settings.AllAre("1") || loopback.IsConfigured()
 }

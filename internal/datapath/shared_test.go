@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/datapath/loopback"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
@@ -75,7 +76,7 @@ func checkSharing(t *testing.T, f folder) {
 	}
 	must.NoError(t, os.Rename(f.Pin("away"), f.Pin(pins.ReadyPin)))
 	held := h.Holds()
-	if must.NoError(t, sysctl.Set(forwardingSettings[3], "0")); !held || h.Holds() {
+	if must.NoError(t, sysctl.Set(loopback.Sysctls[3], "0")); !held || h.Holds() {
 		t.Errorf("before and after a sysctl is cleared, Holds returns %t and %t", held, h.Holds())
 	}
 

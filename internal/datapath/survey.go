@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
@@ -142,19 +143,9 @@ func (s *survey) neededBy(v *view, addresses []pins.Address) (needed []int, err 
 		}
 	}
 	servers := slices.Collect(maps.Keys(distinct))
-	var r routes
-	defer r.close()
-	if err := r.fetch(servers); err != nil {
+	if s.natSides, err = nexthop.Interfaces(servers); err != nil {
 		return nil, err
 	}
-	if s.natSides, err = r.multipathDevices(servers); err != nil {
-		return nil, err
-	}
-	for _, server := range servers {
-		s.natSides = append(s.natSides, r.to(server).device)
-	}
-	slices.Sort(s.natSides)
-	s.natSides = slices.Compact(s.natSides)
 	for _, index := range s.natSides {
 		needed = append(needed, s.devices.NeededEntrances(index)...)
 	}

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -41,7 +42,7 @@ func TestRefusalIsHeld(t *testing.T) {
 
 func TestTunnelRefusalIsHeld(t *testing.T) {
 	r := newRig(t, 4096)
-	r.table.network = newKernelNetwork()
+	r.table.network = new(nexthop.Resolver)
 	for _, p := range tunnelPools()[:4] {
 		key := p.inner.service(lvs.TCP, p.port)
 		r.addFullNAT(lvs.Service{ServiceKey: key, Scheduler: "rr", Flags: lvs.QuickProbe}, p.server)
@@ -90,7 +91,7 @@ func TestSynProxyRefusedLater(t *testing.T) {
 // TestLocalRefusalIsHeld: the RST of a NAT server on this host passes only the egress hook.
 func TestLocalRefusalIsHeld(t *testing.T) {
 	r := newRig(t, 4096)
-	r.table.network = newKernelNetwork()
+	r.table.network = new(nexthop.Resolver)
 	c, egress := &talk{rig: r}, r.borrowed.programsAtTC(t).LeaveByInterface
 	for _, f := range families {
 		key, local := f.service(lvs.TCP, masqPort), netip.AddrPortFrom(f.director(), serverPort)

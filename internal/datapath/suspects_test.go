@@ -12,6 +12,7 @@ import (
 	"github.com/cilium/ebpf/ringbuf"
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -43,7 +44,7 @@ func (r *rig) wait(milliseconds int) {
 // TestUnansweredSYN: the last SYN before a pause is reported within 200 ms, even right after complete handshakes.
 func TestUnansweredSYN(t *testing.T) {
 	r, port := newRig(t, 4096), uint16(100)
-	r.table.network = newKernelNetwork()
+	r.table.network = new(nexthop.Resolver)
 	for _, f := range families {
 		for _, way := range []lvs.Forwarding{lvs.DirectRoute, lvs.Tunnel, lvs.Masquerade, lvs.FullNAT} {
 			for _, flags := range []lvs.ServiceFlags{0, lvs.QuickProbe, lvs.QuickProbe | lvs.Persistent} {
@@ -113,7 +114,7 @@ func TestSuspectsAreSampled(t *testing.T) {
 // TestRepeatedSYNLeaves: only a half-open connection leaves its server, and only one that is deleted or has failed.
 func TestRepeatedSYNLeaves(t *testing.T) {
 	r, port := newRig(t, 4096), uint16(100)
-	r.table.network = newKernelNetwork()
+	r.table.network = new(nexthop.Resolver)
 	r.tune("reschedule_conn", "0")
 	for _, f := range families {
 		for _, way := range []lvs.Forwarding{lvs.DirectRoute, lvs.Tunnel, lvs.Masquerade, lvs.FullNAT} {

@@ -1,6 +1,10 @@
 package datapath
 
-import "net/netip"
+import (
+	"net/netip"
+
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
+)
 
 // Table is the state of a loaded data path: services, servers and connections, in maps that the
 // programs use at the same time. It keeps ip_vs's rules, and its methods return the errors of package
@@ -30,14 +34,14 @@ type Table struct {
 
 // hostNetwork is what a Table needs from the host's routes and neighbours.
 type hostNetwork interface {
-	// lookUp prefetches what the other methods need for these servers.
-	lookUp(servers []netip.Addr)
-	isLocal(server netip.Addr) bool
-	// source returns the source address for packets to a server, or the zero Addr if it is unknown.
-	source(server netip.Addr) netip.Addr
-	// serversChanged is called with the servers that were added and deleted. remaining returns all current servers.
-	serversChanged(added, gone map[netip.Addr]bool, remaining func() map[netip.Addr]bool)
-	close()
+	// Prefetch prefetches what the other methods need for these servers.
+	Prefetch(servers []netip.Addr)
+	IsLocal(server netip.Addr) bool
+	// Source returns the source address for packets to a server, or the zero Addr if it is unknown.
+	Source(server netip.Addr) netip.Addr
+	// ServersChanged is called with the servers that were added and deleted. remaining returns all current servers.
+	ServersChanged(added, gone map[netip.Addr]bool, remaining func() map[netip.Addr]bool)
+	Close()
 }
 
 // newTable returns a Table on the given maps, and memory-maps their arrays. Closing the Table closes the
@@ -53,7 +57,7 @@ func newTable(maps *directorMaps) (*Table, error) {
 }
 
 func newTableOf(v *view, unlock func()) *Table {
-	return &Table{view: v, unlock: unlock, network: newKernelNetwork()}
+	return &Table{view: v, unlock: unlock, network: new(nexthop.Resolver)}
 }
 
 // Close closes the table and releases its lock. The data path keeps running. Uncommitted changes are discarded.
@@ -62,7 +66,7 @@ func (t *Table) Close() error {
 		t.attachNeeded()
 		t.unlock() // first: others wait
 	}
-	t.network.close()
+	t.network.Close()
 	if t.closed {
 		return nil // a second close would take a shared view from its other readers
 	}
@@ -76,10 +80,10 @@ func (t *Table) Size() (int, error) { return int(t.maps.Buckets.MaxEntries()), n
 // noNetwork is a hostNetwork that ignores the host's routes and neighbours. It treats no real server's address as local.
 type noNetwork struct{}
 
-func (noNetwork) lookUp([]netip.Addr) {}
+func (noNetwork) Prefetch([]netip.Addr) {}
 
-func (noNetwork) source(netip.Addr) netip.Addr { return netip.Addr{} }
+func (noNetwork) Source(netip.Addr) netip.Addr { return netip.Addr{} }
 
-func (noNetwork) isLocal(netip.Addr) bool                                               { return false }
-func (noNetwork) serversChanged(_, _ map[netip.Addr]bool, _ func() map[netip.Addr]bool) {}
-func (noNetwork) close()                                                                {}
+func (noNetwork) IsLocal(netip.Addr) bool                                               { return false }
+func (noNetwork) ServersChanged(_, _ map[netip.Addr]bool, _ func() map[netip.Addr]bool) {}
+func (noNetwork) Close()                                                                {}

@@ -3,8 +3,12 @@ package datapath
 import (
 	"errors"
 	"net/netip"
+	"slices"
 	"testing"
 
+	"github.com/vishvananda/netlink"
+
+	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -42,14 +46,16 @@ func TestTrashMakesRoom(t *testing.T) {
 // transaction, whatever it did to them on the way.
 func TestTransactionKeepsNeighbors(t *testing.T) {
 	r := newRig(t, 64)
-	hosts := newKernelNetwork()
+	hosts := new(nexthop.Resolver)
 	r.table.network = hosts
-	t.Cleanup(hosts.close)
+	t.Cleanup(hosts.Close)
 	stays, goes, comes := "198.51.100.251", "198.51.100.252", "198.51.100.253"
 	managed := func(addr string) bool {
-		entry, err := hosts.routes.readNeighbor(nextHop{netip.MustParseAddr(addr), r.back})
+		entries, err := netlink.NeighList(r.back, netlink.FAMILY_V4)
 		must.NoError(t, err)
-		return entry != nil && entry.managed()
+		return slices.ContainsFunc(entries, func(entry netlink.Neigh) bool {
+			return entry.IP.String() == addr && entry.FlagsExt&netlink.NTF_EXT_MANAGED != 0
+		})
 	}
 	check := func(when string, want [3]bool) {
 		if got := [3]bool{managed(stays), managed(goes), managed(comes)}; got != want {

@@ -31,7 +31,7 @@ func (d *directorDest) setSource(source directorAddr) {
 // sourceFor returns the director's address towards a server, or zero if none is known. It is the source of tunnels, of
 // FULLNAT without local addresses, and of local clients that the server could not answer.
 func (t *Table) sourceFor(d *directorDest) directorAddr {
-	source := t.network.source(d.address())
+	source := t.network.Source(d.address())
 	if !source.IsValid() || uint8(lvs.FamilyOf(source)) != d.RipFamily {
 		return directorAddr{}
 	}

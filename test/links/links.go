@@ -125,3 +125,13 @@ func Addresses(t *testing.T) (all []string) {
 	slices.Sort(all)
 	return all
 }
+
+// HasLinkLocal reports whether an interface has a link-local address that is past duplicate detection.
+func HasLinkLocal(t *testing.T, name string) bool {
+	t.Helper()
+	list, err := netlink.AddrList(Device(t, name), netlink.FAMILY_V6)
+	must.NoError(t, err)
+	return slices.ContainsFunc(list, func(a netlink.Addr) bool {
+		return a.IP.IsLinkLocalUnicast() && a.Flags&unix.IFA_F_TENTATIVE == 0
+	})
+}

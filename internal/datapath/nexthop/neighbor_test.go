@@ -1,4 +1,4 @@
-package datapath
+package nexthop
 
 import (
 	"net"
@@ -80,7 +80,7 @@ func TestNextHop(t *testing.T) {
 func TestKeepNeighborResolves(t *testing.T) {
 	segment(t)
 	// Before that the kernel sends no neighbour solicitations.
-	must.Eventually(t, "a link-local address", func() bool { return linkLocal(t, "v0") })
+	must.Eventually(t, "a link-local address", func() bool { return links.HasLinkLocal(t, "v0") })
 	for _, server := range []netip.Addr{serverV4, serverV6} {
 		must.NoError(t, freshRoutes(t).keepNeighbor(server))
 		must.Within(t, 4*time.Second, server.String()+" is reachable", func() bool {

@@ -1,16 +1,15 @@
-package datapath
+package loopback
 
 import (
 	"encoding/binary"
 	"net/netip"
 	"os"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
@@ -19,7 +18,7 @@ import (
 func settings(t *testing.T) string {
 	t.Helper()
 	var values []string
-	for _, name := range forwardingSettings {
+	for _, name := range Sysctls {
 		value, err := sysctl.Get(name)
 		must.NoError(t, err)
 		values = append(values, value)
@@ -35,12 +34,12 @@ func TestForwarding(t *testing.T) {
 			t.Setenv("DROVER_RUN", t.TempDir())
 			links.Enter(t)
 			for i, value := range strings.Fields(before) {
-				must.NoError(t, writeSettings(map[string]string{forwardingSettings[i]: value}))
+				must.NoError(t, writeSettings(map[string]string{Sysctls[i]: value}))
 			}
-			f, err := ownFolder()
+			f, err := pins.Own(pins.Director)
 			must.NoError(t, err)
 			for range 2 { // the second time must not take our own values for the earlier ones
-				warnings, err := f.enableForwarding()
+				warnings, err := Configure(f)
 				if err != nil || len(warnings) != 0 {
 					t.Fatalf("warnings %q, error %v", warnings, err)
 				}
@@ -49,7 +48,7 @@ func TestForwarding(t *testing.T) {
 				}
 			}
 			for range 2 { // the second time has nothing to do
-				must.NoError(t, f.restoreForwarding())
+				must.NoError(t, Restore(f))
 				if got := settings(t); got != before {
 					t.Errorf("restored: %s, want %s", got, before)
 				}
@@ -74,7 +73,7 @@ func TestAdvertisedDefaultRouteSurvives(t *testing.T) {
 			links.AddVethTo(t, "v0", "v1", in)
 			var router advertiser
 			in(func() { router = newAdvertiser(t, "v1") })
-			must.Eventually(t, "a link-local address", func() bool { return linkLocal(t, "v0") })
+			must.Eventually(t, "a link-local address", func() bool { return links.HasLinkLocal(t, "v0") })
 			must.Eventually(t, "the default route", func() bool {
 				router.advertise()
 				have, err := advertisedDefaults()
@@ -84,9 +83,9 @@ func TestAdvertisedDefaultRouteSurvives(t *testing.T) {
 			if answers {
 				router.answer(t)
 			}
-			f, err := ownFolder()
+			f, err := pins.Own(pins.Director)
 			must.NoError(t, err)
-			warnings, err := f.enableForwarding()
+			warnings, err := Configure(f)
 			must.NoError(t, err)
 			have, err := advertisedDefaults()
 			must.NoError(t, err)
@@ -100,16 +99,6 @@ func TestAdvertisedDefaultRouteSurvives(t *testing.T) {
 	}
 }
 
-// linkLocal reports whether an interface has a link-local address that is past duplicate detection.
-func linkLocal(t *testing.T, name string) bool {
-	t.Helper()
-	list, err := netlink.AddrList(links.Device(t, name), netlink.FAMILY_V6)
-	must.NoError(t, err)
-	return slices.ContainsFunc(list, func(a netlink.Addr) bool {
-		return a.IP.IsLinkLocalUnicast() && a.Flags&unix.IFA_F_TENTATIVE == 0
-	})
-}
-
 // advertiser is a router at one end of a link.
 type advertiser struct {
 	fd, index int
@@ -117,7 +106,7 @@ type advertiser struct {
 
 func newAdvertiser(t *testing.T, name string) advertiser {
 	t.Helper()
-	must.Eventually(t, "the router's link-local address", func() bool { return linkLocal(t, name) })
+	must.Eventually(t, "the router's link-local address", func() bool { return links.HasLinkLocal(t, name) })
 	fd, err := unix.Socket(unix.AF_INET6, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.IPPROTO_ICMPV6)
 	must.NoError(t, err)
 	t.Cleanup(func() { unix.Close(fd) })

@@ -1,4 +1,5 @@
-package datapath
+// Package loopback sets the sysctls of lo that the data path needs, and restores them when it is unloaded.
+package loopback
 
 import (
 	"encoding/json"
@@ -6,36 +7,32 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
-	"github.com/drover-lvs/drover/internal/sys/atomicfile"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 )
 
-// forwardingSettings are the sysctls that are set to 1 while the data path is loaded.
+// Sysctls are set to 1 while the data path is loaded.
 //
 // The first two let bpf_fib_lookup, called as if the packet came from lo, find next hops when ip_forward is 0. They
 // forward nothing, because no other host's packets arrive on lo. The other two let packets that the data path sends
 // back into lo have a local source address and a loopback destination.
-var forwardingSettings = []string{
+var Sysctls = []string{
 	"net/ipv4/conf/lo/forwarding", "net/ipv6/conf/lo/forwarding", "net/ipv4/conf/lo/accept_local",
 	"net/ipv4/conf/lo/route_localnet",
 }
 
-var nextHopSettings = forwardingSettings[:2]
-
-// enableForwarding sets the sysctls in forwardingSettings to 1, and saves the earlier values of those that it changes. It
+// Configure sets the Sysctls to 1, and saves the earlier values of those that it changes. It
 // acts on the calling thread's network namespace; the caller must hold the data path's lock. The change drops IPv6 default
 // routes learned from routers, so it solicits them again. The warnings name the interfaces where none answered.
-func (f folder) enableForwarding() (warnings []string, err error) {
-	saved, err := f.savedSettings()
+func Configure(f pins.Folder) (warnings []string, err error) {
+	saved, err := savedSettings(f)
 	if err != nil {
 		return nil, err
 	}
 	change := map[string]string{}
-	for _, name := range forwardingSettings {
+	for _, name := range Sysctls {
 		value, err := sysctl.Get(name)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue // a kernel without IPv6
@@ -54,7 +51,7 @@ func (f folder) enableForwarding() (warnings []string, err error) {
 	if err := refuseReadOnly(change); err != nil {
 		return nil, err
 	}
-	if err := f.saveSettings(saved); err != nil {
+	if err := saveSettings(f, saved); err != nil {
 		return nil, err
 	}
 	return keepDefaultRoutes(func() error { return writeSettings(change) })
@@ -64,7 +61,7 @@ func (f folder) enableForwarding() (warnings []string, err error) {
 // must be started with.
 func refuseReadOnly(change map[string]string) error {
 	var missing []string
-	for _, name := range forwardingSettings {
+	for _, name := range Sysctls {
 		if change[name] != "" && sysctl.ReadOnly(name) {
 			missing = append(missing, strings.ReplaceAll(name, "/", ".")+"="+change[name])
 		}
@@ -74,6 +71,12 @@ func refuseReadOnly(change map[string]string) error {
 	}
 	return fmt.Errorf("/proc/sys is read-only: start the container with the sysctls %s", strings.Join(missing, ", "))
 }
+
+// IsConfigured reports whether all Sysctls are 1.
+func IsConfigured() bool { return areSet(Sysctls) }
+
+// FindsNextHops reports whether the Sysctls that bpf_fib_lookup needs are 1.
+func FindsNextHops() bool { return areSet(Sysctls[:2]) }
 
 // areSet reports whether all these sysctls are 1.
 func areSet(names []string) bool {
@@ -86,9 +89,9 @@ func areSet(names []string) bool {
 	return true
 }
 
-// restoreForwarding restores the sysctls that enableForwarding changed.
-func (f folder) restoreForwarding() error {
-	saved, err := f.savedSettings()
+// Restore restores the sysctls that Configure changed.
+func Restore(f pins.Folder) error {
+	saved, err := savedSettings(f)
 	if err != nil {
 		return err
 	}
@@ -103,7 +106,7 @@ func (f folder) restoreForwarding() error {
 
 // savedSettings returns, by name, the values that sysctls had before the data path changed them. The map is
 // empty if nothing was saved.
-func (f folder) savedSettings() (map[string]string, error) {
+func savedSettings(f pins.Folder) (map[string]string, error) {
 	saved := map[string]string{}
 	if err := pins.RefuseShared(pins.StateFolder()); err != nil {
 		return nil, err
@@ -123,23 +126,11 @@ func (f folder) savedSettings() (map[string]string, error) {
 
 // saveSettings writes to a state file the values that sysctls had before the data path changed them, so that
 // they can be restored.
-func (f folder) saveSettings(saved map[string]string) error {
-	if err := writeState(f.StatePath(), saved); err != nil {
+func saveSettings(f pins.Folder, saved map[string]string) error {
+	if err := pins.WriteState(f.StatePath(), saved); err != nil {
 		return fmt.Errorf("save the settings: %w", err)
 	}
 	return nil
-}
-
-// writeState replaces a file in the state folder with v as JSON.
-func writeState(path string, v any) error {
-	text, err := json.Marshal(v)
-	if err != nil {
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return err
-	}
-	return atomicfile.Write(path, text, 0o600)
 }
 
 func writeSettings(settings map[string]string) error {

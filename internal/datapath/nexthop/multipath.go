@@ -1,4 +1,4 @@
-package datapath
+package nexthop
 
 import (
 	"encoding/binary"
