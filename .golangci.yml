@@ -43,7 +43,7 @@ linters:
           allow: [$gostd, github.com/drover-lvs/drover/internal/lvs, github.com/drover-lvs/drover/internal/text]
         bpf:
           list-mode: lax
-          files: ["!**/internal/datapath/pins/**", "!**/internal/datapath/loader/**", "!**/internal/datapath/*.go", "!**/internal/agent/realserver/**", "!**/test/**", "!$test"]
+          files: ["!**/internal/datapath/pins/**", "!**/internal/datapath/loader/**", "!**/internal/datapath/attach/**", "!**/internal/datapath/*.go", "!**/internal/agent/realserver/**", "!**/test/**", "!$test"]
           deny:
             - pkg: github.com/cilium/ebpf
               desc: internal/datapath is the one owner of the director's BPF, internal/agent/realserver of the server's

@@ -8,6 +8,7 @@ import (
 
 	"github.com/cilium/ebpf"
 
+	"github.com/drover-lvs/drover/internal/datapath/attach"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
@@ -81,7 +82,7 @@ func (c *deviceChanges) describe(row uint32, d directorDevice) {
 // compareIngress records the updates that two BPF maps need. ingress_macs holds the MAC of each attached interface.
 // xdp_ports maps the interface index that XDP sees to the attached interface's index. Both also cover the ports of an
 // interface that uses XDP, because XDP sees a port's index.
-func (c *deviceChanges) compareIngress(m *directorMaps, devices *pins.Devices, attached ifaceHooks) error {
+func (c *deviceChanges) compareIngress(m *directorMaps, devices *pins.Devices, attached attach.Hooks) error {
 	ports := map[uint32]uint32{}
 	virtual := virtualMACFlags(devices.All)
 	for index := range attached {
@@ -89,7 +90,7 @@ func (c *deviceChanges) compareIngress(m *directorMaps, devices *pins.Devices, a
 		if device == nil {
 			continue
 		}
-		if attached.at(index, pins.XDP) {
+		if attached.At(index, pins.XDP) {
 			seenAs = append(seenAs, devices.XDPPorts(index)...)
 			for _, port := range seenAs {
 				ports[uint32(port)] = uint32(index)
@@ -101,7 +102,7 @@ func (c *deviceChanges) compareIngress(m *directorMaps, devices *pins.Devices, a
 			}
 		}
 	}
-	is, err := readUint32Map(m.XdpPorts)
+	is, err := pins.ReadUint32Map(m.XdpPorts)
 	if !maps.Equal(is, ports) {
 		c.ports = ports
 	}
@@ -175,5 +176,5 @@ func (c *deviceChanges) writePorts(maps *directorMaps) error {
 		}
 	}
 	atomic.StoreUint32(&control.at(0).Uses, uses) // the lock is held
-	return errors.Join(writeUint32Map(maps.XdpPorts, c.ports), control.close())
+	return errors.Join(pins.WriteUint32Map(maps.XdpPorts, c.ports), control.close())
 }

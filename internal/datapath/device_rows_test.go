@@ -12,6 +12,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/datapath/attach"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/sys/sysctl"
 	"github.com/drover-lvs/drover/test/links"
@@ -26,10 +27,10 @@ func TestEveryInterfaceGetsARow(t *testing.T) {
 		"two runs":             func(n uint32) uint32 { return 2 + n/2 + n%2*(maxDevices-firstHashedRow) },
 	} {
 		rows := deviceRows{}
-		for n := range uint32(maxInterfaces) {
+		for n := range uint32(attach.MaxInterfaces) {
 			rows.reserve(indexOf(n))
 		}
-		if len(rows) != maxInterfaces {
+		if len(rows) != attach.MaxInterfaces {
 			t.Errorf("%s: %d interfaces have a row", name, len(rows))
 		}
 	}
@@ -97,7 +98,7 @@ func TestManyInterfaces(t *testing.T) { loadMany(t, 70) }
 
 func TestSoakMostInterfaces(t *testing.T) {
 	tier.Slow(t)
-	loadMany(t, maxInterfaces)
+	loadMany(t, attach.MaxInterfaces)
 
 	const refusal = "extra gets no hook: the data path takes at most 4,096 interfaces"
 	rigLink(t, "extra", backMAC)
@@ -128,7 +129,7 @@ func loadMany(t *testing.T, count int) {
 	for n := range servers {
 		servers[n] = addSegment(t, n)
 	}
-	loaded, err := Load(Options{Connections: 2 * maxInterfaces})
+	loaded, err := Load(Options{Connections: 2 * attach.MaxInterfaces})
 	must.NoError(t, err)
 	// The kernel would remove the hooks with the namespace, and block all changes to any network meanwhile.
 	t.Cleanup(func() { must.NoError(t, Unload()) })

@@ -5,6 +5,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
+	"github.com/drover-lvs/drover/internal/datapath/attach"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
@@ -14,7 +15,7 @@ const maxIngress = 4096
 
 // describeDevices writes to the maps what the programs can't find out themselves, such as each interface's MAC.
 // Existing rows stay in place, because next hops refer to them.
-func describeDevices(maps *directorMaps, attached ifaceHooks) error {
+func describeDevices(maps *directorMaps, attached attach.Hooks) error {
 	devices, err := pins.ReadDevices()
 	if err != nil {
 		return err
@@ -27,14 +28,14 @@ func describeDevices(maps *directorMaps, attached ifaceHooks) error {
 }
 
 // compareDevices returns the differences between the device maps and the actual interfaces.
-func compareDevices(maps *directorMaps, devices *pins.Devices, attached ifaceHooks) (*deviceChanges, error) {
+func compareDevices(maps *directorMaps, devices *pins.Devices, attached attach.Hooks) (*deviceChanges, error) {
 	changes, err := readDeviceChanges(maps)
 	if err != nil {
 		return nil, err
 	}
 	changes.freeGone(devices)
 
-	desired := changes.withRowsFor(attached.indexes(), devices)
+	desired := changes.withRowsFor(attached.Indexes(), devices)
 	for row, d := range desired {
 		index := int(d.Ifindex)
 		if attached[index] != 0 { // the programs have described the others, which routes lead to
@@ -48,7 +49,7 @@ func compareDevices(maps *directorMaps, devices *pins.Devices, attached ifaceHoo
 		if d.Flags&deviceTakes != 0 && devices.HidesFailedTX(index) {
 			d.Flags &^= deviceTX // the kernel itself reports a failed redirect
 		}
-		if attached.at(index, pins.XDP) && len(devices.XDPPorts(index)) > 0 {
+		if attached.At(index, pins.XDP) && len(devices.XDPPorts(index)) > 0 {
 			d.Flags |= deviceHasPorts
 		}
 		changes.describe(row, d)
@@ -59,8 +60,8 @@ func compareDevices(maps *directorMaps, devices *pins.Devices, attached ifaceHoo
 // acceptsRedirects reports whether a device is known to send the frames that XDP redirects to it, now and later. A
 // virtual device counts only if the user chose XDP for it, because a veth's ability depends on its peer. A device that
 // runs XDP without being one of our XDP interfaces never counts: its ability may end when that program is detached.
-func acceptsRedirects(devices *pins.Devices, attached ifaceHooks, index int) bool {
-	if pins.XDPMode(devices.ByIndex[index]) != "" && !attached.at(index, pins.XDP) {
+func acceptsRedirects(devices *pins.Devices, attached attach.Hooks, index int) bool {
+	if pins.XDPMode(devices.ByIndex[index]) != "" && !attached.At(index, pins.XDP) {
 		return false
 	}
 	if devices.Distrusts(index, attached[index]) {

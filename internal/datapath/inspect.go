@@ -4,7 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"slices"
+
+	"github.com/drover-lvs/drover/internal/datapath/attach"
 )
 
 // Inspect returns the interfaces that lack the hook that they need, and whether the sysctls that forwarding needs are
@@ -16,7 +17,7 @@ func Inspect() (unhooked []string, sysctlsSet bool, err error) {
 		if err != nil {
 			return err
 		}
-		s, err = f.survey(v, needs{})
+		s, err = f.survey(v, attach.Needs{})
 		return errors.Join(err, v.close())
 	})
 	if err != nil {
@@ -27,8 +28,7 @@ func Inspect() (unhooked []string, sysctlsSet bool, err error) {
 		return nil, false, fmt.Errorf("list interfaces: %w", err)
 	}
 	for _, i := range all {
-		_, wanted := s.to[i.Index]
-		if _, has := s.from[i.Index]; wanted && (!has || slices.Contains(s.lost, i.Index)) || slices.Contains(s.excess, i.Index) {
+		if s.LacksHook(i.Index) {
 			unhooked = append(unhooked, i.Name)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cilium/ebpf"
 
+	"github.com/drover-lvs/drover/internal/datapath/attach"
 	"github.com/drover-lvs/drover/internal/datapath/loopback"
 	"github.com/drover-lvs/drover/internal/datapath/nexthop"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
@@ -25,6 +26,10 @@ type Options struct {
 	Hook        pins.Hook // for those interfaces; empty: attached ones keep theirs, and Drover chooses for the others
 	Await       bool      // interfaces that are not there yet are no error: Reconcile attaches them when they appear
 	KeepLinks   bool      // a card that has a carrier gets TC, because attaching XDP may reset its link
+}
+
+func (o Options) request() attach.Request {
+	return attach.Request{Interfaces: o.Interfaces, Hook: o.Hook, Await: o.Await, KeepLinks: o.KeepLinks}
 }
 
 // Loaded is the result of Load.
@@ -43,7 +48,7 @@ func Load(o Options) (*Loaded, error) {
 	if err := probeKernel(); err != nil {
 		return nil, err
 	}
-	interfaces, warnings, err := chooseInterfaces(o)
+	interfaces, warnings, err := o.request().Resolve()
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +82,7 @@ func (f folder) load(o Options, interfaces []Interface) (*Loaded, error) {
 		return f.loadMore(o, interfaces)
 	}
 	// Clean up after a killed load. Nothing that it left is in use.
-	if err := f.unhook(); err != nil {
+	if err := attach.DetachAll(f.Folder); err != nil {
 		return nil, err
 	}
 	if err := f.Clear(); err != nil {
@@ -85,7 +90,7 @@ func (f folder) load(o Options, interfaces []Interface) (*Loaded, error) {
 	}
 	warnings, err := f.loadAll(o, interfaces)
 	if err != nil {
-		return nil, errors.Join(err, loopback.Restore(f.Folder), f.unhook(), f.restoreCards(), f.Remove())
+		return nil, errors.Join(err, loopback.Restore(f.Folder), attach.DetachAll(f.Folder), attach.RestoreCards(f.Folder), f.Remove())
 	}
 	return f.loaded(warnings, false)
 }
@@ -106,11 +111,10 @@ func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, e
 		return nil, err
 	}
 
-	plan, err := f.planHooks(o, func(*pins.Devices) (ifaceHooks, []Interface) { return ifaceHooks{}, interfaces })
+	plan, err := attach.PlanFirst(f.Folder, o.request(), interfaces)
 	if err != nil {
 		return nil, err
 	}
-	w := wiring{upgrader: upgrader{folder: f}, devices: plan.devices, hooks: plan.hooks, warnings: plan.warnings}
 
 	cpus, err := ebpf.PossibleCPU()
 	if err != nil {
@@ -118,7 +122,7 @@ func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, e
 	}
 	objects, err := loadObjects(o.Connections, func(spec *ebpf.CollectionSpec) {
 		startSmall(spec, cpus)
-		if !w.hooks.useXDP() {
+		if !plan.Desired.UseXDP() {
 			withoutXDP(spec)
 		}
 	})
@@ -126,33 +130,23 @@ func (f folder) loadAll(o Options, interfaces []Interface) (warnings []string, e
 		return nil, err
 	}
 	defer objects.Close() //nolint:errcheck // the pins keep what is needed
-	if w.programs, err = addTC(objects, objects.Origins); err != nil {
+	programs, err := addTC(objects, objects.Origins)
+	if err != nil {
 		return nil, err
 	}
-	defer closePrograms(w.programs)
+	defer closePrograms(programs)
 	if err := startTimer(objects.StartTimer); err != nil {
 		return nil, err
 	}
+	w := upgrader{folder: f}.newWiring(programs, plan.Devices, plan.Desired)
+	w.Warnings = plan.Warnings
 	if err := w.apply(&objects.directorMaps); err != nil {
 		return nil, err
 	}
-	r := roster{Auto: len(pins.NamesOrDefault(o.Interfaces)) == 0, Interfaces: map[string]member{}}
-	if err := f.enrol(r, o, w.devices, w.hooks); err != nil {
+	if err := plan.SaveRoster(); err != nil {
 		return nil, err
 	}
-	return append(warnings, w.warnings...), f.pinAll(objects, w.programs)
-}
-
-// enrol adds the attached interfaces to the roster, the list of interfaces that should have a hook, and saves it. If
-// o.Await is set, it also adds the requested interfaces that don't exist yet.
-func (f folder) enrol(r roster, o Options, devices *pins.Devices, attached ifaceHooks) error {
-	r.add(attached.interfaces(devices)...)
-	for _, name := range pins.NamesOrDefault(o.Interfaces) {
-		if o.Await && devices.IndexOf(name) == 0 {
-			r.expect(name, o.Hook)
-		}
-	}
-	return f.writeRoster(r)
+	return append(warnings, w.Warnings...), f.pinAll(objects, programs)
 }
 
 // sameCapacity returns an error if connections differs from the capacity of the loaded table. 0 accepts any capacity.
@@ -185,63 +179,30 @@ func (f folder) loadMore(o Options, interfaces []Interface) (*Loaded, error) {
 		}
 		return nil, err
 	}
-	devices, from, err := f.ifaceHooks()
-	if err != nil {
-		return nil, err
-	}
-	r, _, err := f.readRoster(devices, from)
-	if err != nil {
-		return nil, err
-	}
-	if err := f.moveRules(r.newIndexes(devices)); err != nil {
-		return nil, err
-	}
-
-	r = r.followed(devices, from)
-	if len(o.Interfaces) == 0 {
-		for _, name := range r.missing(devices) { // this is how the user says that they are gone for good
-			delete(r.Interfaces, name)
-		}
-		if len(r.hooks(devices, from, nil, nil)) == 0 {
-			r.Auto = len(pins.NamesOrDefault(nil)) == 0
-		}
-	}
-
-	var before Status
-	if err := f.addInterfaces(&before); err != nil {
-		return nil, err
-	}
-
-	plan, err := f.planHooks(o, func(devices *pins.Devices) (ifaceHooks, []Interface) {
-		listed, _ := r.hooks(devices, from, nil, nil).limited(from) // reconcile reports the others
-		if len(o.Interfaces) == 0 && len(listed) > 0 {
-			return listed, listed.interfaces(devices)
-		}
-		return listed, interfaces
-	})
+	plan, err := attach.PlanMore(f.Folder, o.request(), interfaces, f.moveRules)
 	if err != nil {
 		return nil, err
 	}
 
-	more, err := f.changeHooks(plan.devices, from, plan.hooks)
+	more, err := f.changeHooks(plan.Devices, plan.Actual, plan.Desired)
 	if err != nil {
-		return nil, errors.Join(err, restoreLRO(plan.devices, plan.hadLRO))
+		return nil, errors.Join(err, plan.RestoreLRO())
 	}
-	if err := f.enrol(r, o, plan.devices, plan.hooks); err != nil {
+	if err := plan.SaveRoster(); err != nil {
 		return nil, err
 	}
-	h, err := f.reconcile(needs{mayReset: !o.KeepLinks}) // for new interfaces that the user did not name
+	h, err := f.reconcile(attach.Needs{MayReset: !o.KeepLinks}) // for new interfaces that the user did not name
 	if err != nil {
 		return nil, err
 	}
-	loaded, err := f.loaded(slices.Concat(warnings, plan.warnings, more, h.Problems()), true)
-	loaded.Changed = !maps.Equal(from, h.hooks) || len(before.Detached) > 0
+	loaded, err := f.loaded(slices.Concat(warnings, plan.Warnings, more, h.Problems()), true)
+	loaded.Changed = !maps.Equal(plan.Actual, h.hooks) || plan.Reattaches
 	return loaded, err
 }
 
 // changeHooks is rewire, but first loads the XDP programs if the new hooks need them.
-func (f folder) changeHooks(devices *pins.Devices, from, to ifaceHooks) (warnings []string, err error) {
-	if to.useXDP() && !f.hasXDP() {
+func (f folder) changeHooks(devices *pins.Devices, from, to attach.Hooks) (warnings []string, err error) {
+	if to.UseXDP() && !f.hasXDP() {
 		if err := f.loadXDP(); err != nil {
 			return nil, err
 		}
@@ -297,7 +258,7 @@ func (f folder) unload() error {
 			}
 		}
 	}
-	err := errors.Join(f.unhook(), loopback.Restore(f.Folder), f.restoreCards())
+	err := errors.Join(attach.DetachAll(f.Folder), loopback.Restore(f.Folder), attach.RestoreCards(f.Folder))
 	new(nexthop.Resolver).ServersChanged(nil, servers, func() map[netip.Addr]bool { return nil })
 	return errors.Join(err, f.Remove())
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 
+	"github.com/drover-lvs/drover/internal/datapath/attach"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
@@ -75,8 +76,8 @@ func (f folder) openToChange(host *hostState) (v *view, unlock func(), err error
 	v, earlyErr := f.openToRead()
 	synced := false
 	if earlyErr == nil {
-		if s, err := f.survey(v, needs{}); err == nil && s.inSync() {
-			synced, host.unlisted = true, s.unlisted
+		if s, err := f.survey(v, attach.Needs{}); err == nil && s.inSync() {
+			synced, host.unlisted = true, s.Unlisted
 		}
 	}
 	if unlock, err = f.lockLoaded(); err != nil {
@@ -93,7 +94,7 @@ func (f folder) openToChange(host *hostState) (v *view, unlock func(), err error
 		if v, err = nil, f.resumeUpgrade(); err != nil {
 			return nil, unlock, err
 		}
-		if host.health, err = f.reconcile(needs{}); err != nil {
+		if host.health, err = f.reconcile(attach.Needs{}); err != nil {
 			return nil, unlock, err
 		}
 		host.unlisted = true
@@ -129,7 +130,7 @@ func (t *Table) attachNeeded() {
 	}
 	var h *Health
 	err := pins.InInitialMounts(func() (err error) {
-		h, err = t.folder.reconcile(needs{})
+		h, err = t.folder.reconcile(attach.Needs{})
 		return err
 	})
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/vishvananda/netlink"
 
+	"github.com/drover-lvs/drover/internal/datapath/attach"
 	"github.com/drover-lvs/drover/internal/datapath/loopback"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
@@ -26,7 +27,7 @@ func TestOpenSettles(t *testing.T) {
 		table, err := Open(false)
 		must.NoError(t, err)
 		defer table.Close() //nolint:errcheck // only read
-		s, err := d.survey(table.view, needs{})
+		s, err := d.survey(table.view, attach.Needs{})
 		must.NoError(t, err)
 		return s.inSync()
 	}

@@ -34,12 +34,12 @@ func (r *rig) wire(t *testing.T, w way) map[string]int {
 		ingress := tc.DroverTc
 		if w != byTC {
 			ingress = tc.TakeFromXdp
-			attach(t, r.objects.DroverXdp, name)
+			attachForTest(t, r.objects.DroverXdp, name)
 			must.NoError(t, r.objects.XdpPorts.Put(index, index))
 		}
 		attachAtIngress(t, ingress, name)
 		if w == byXDP {
-			attach(t, links.PassProgram(t, "pass_all"), name+"_peer") // or a veth takes no frames
+			attachForTest(t, links.PassProgram(t, "pass_all"), name+"_peer") // or a veth takes no frames
 		} else {
 			r.flagDevice(t, uint32(i+1), 0)
 		}
@@ -102,8 +102,8 @@ func testEgress(t *testing.T, r *rig, ends map[string]int) {
 	})
 }
 
-// attach attaches an XDP program to an interface for the test.
-func attach(t *testing.T, program *ebpf.Program, name string) {
+// attachForTest attaches an XDP program to an interface for the test.
+func attachForTest(t *testing.T, program *ebpf.Program, name string) {
 	t.Helper()
 	attached, err := link.AttachXDP(link.XDPOptions{Program: program, Interface: links.Device(t, name).Attrs().Index})
 	must.NoError(t, err)

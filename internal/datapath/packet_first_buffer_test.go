@@ -108,7 +108,7 @@ func TestMissedFrames(t *testing.T) {
 	})
 	r.wantFallback(t, r.front, "its driver hides frames from XDP")
 
-	attach(t, r.objects.DroverXdp, frontName)
+	attachForTest(t, r.objects.DroverXdp, frontName)
 	must.NoError(t, forgetMissedFrames(r.objects.Cards))
 	host := listen(t, frontName)
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {

@@ -3,6 +3,7 @@ package datapath
 import (
 	"net"
 
+	"github.com/drover-lvs/drover/internal/datapath/attach"
 	sh "github.com/drover-lvs/drover/internal/text/shell"
 )
 
@@ -23,7 +24,7 @@ func (s *Status) Problems() []string {
 		found = append(found, name+" has lost its hook: run drover datapath load")
 	}
 	for _, name := range s.Excess {
-		found = append(found, name+" has no hook: "+errTooManyInterfaces.Error())
+		found = append(found, name+" has no hook: "+attach.ErrTooManyInterfaces.Error())
 	}
 	for _, name := range s.LRO {
 		found = append(found, lroProblem(name))

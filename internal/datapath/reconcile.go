@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/datapath/attach"
 	"github.com/drover-lvs/drover/internal/datapath/loopback"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
@@ -26,9 +27,9 @@ type Health struct {
 
 	NoRouteDrops uint64 // the counter no_route
 
-	hooks  ifaceHooks
+	hooks  attach.Hooks
 	folder folder
-	links  pinnedLinks // nil if unknown, as after a repair
+	links  attach.Links // nil if unknown, as after a repair
 }
 
 // Problems returns a line for each warning, and for each repair that failed.
@@ -50,14 +51,14 @@ func (h *Health) Problems() []string {
 // interfaces. The arguments name further interfaces that need a hook. It takes the writers' lock only if there is
 // something to do. A card that has a carrier gets TC, because XDP may reset its link. Errors: ErrNotLoaded,
 // OtherVersionError.
-func Reconcile(also ...string) (*Health, error) { return reconcileHost(needs{interfaces: also}) }
+func Reconcile(also ...string) (*Health, error) { return reconcileHost(attach.Needs{Interfaces: also}) }
 
 // CompleteLoad is Reconcile for a caller that has just loaded the data path, and may still reset links.
 func CompleteLoad(also ...string) (*Health, error) {
-	return reconcileHost(needs{interfaces: also, mayReset: true})
+	return reconcileHost(attach.Needs{Interfaces: also, MayReset: true})
 }
 
-func reconcileHost(n needs) (h *Health, err error) {
+func reconcileHost(n attach.Needs) (h *Health, err error) {
 	if err := pins.CheckPrivileges(); err != nil {
 		return nil, err
 	}
@@ -70,7 +71,7 @@ func reconcileHost(n needs) (h *Health, err error) {
 			s, err := f.survey(v, n)
 			if errors.Join(err, v.close()) == nil && s.inSync() {
 				h = s.health()
-				h.folder, h.links = f, s.links
+				h.folder, h.links = f, s.Links
 				return nil
 			}
 		}
@@ -98,36 +99,31 @@ func (h *Health) Holds() bool {
 	if h.Hookless {
 		return true
 	}
-	if h.links != nil && h.links.attached() && h.folder.Ready() {
+	if h.links != nil && h.links.Attached() && h.folder.Ready() {
 		return forwardingIsSet()
 	}
 	var lost []int
 	err := withFolder(func(f folder) (err error) { // the pins may be in another mount namespace
-		lost, _, err = f.lostHooks(h.hooks)
+		lost, _, err = attach.FindLost(f.Folder, h.hooks)
 		return err
 	})
 	return err == nil && len(lost)+len(h.Unhooked) == 0 && forwardingIsSet()
 }
 
 func (s *survey) health() *Health {
-	h := &Health{
-		Unhooked:     map[string]error{},
-		Missing:      s.roster.missing(s.devices),
-		LRO:          namesWithLRO(s.devices, s.to),
+	return &Health{
+		Unhooked:     s.Unhooked,
+		Missing:      s.Missing(),
+		LRO:          s.CardsWithLRO(),
+		NoNAT:        s.NoNAT,
 		NoRouteDrops: s.noRouteDrops,
-		hooks:        s.to,
+		hooks:        s.Desired,
 	}
-
-	for _, index := range s.excess {
-		h.Unhooked[s.devices.ByIndex[index].Attrs().Name] = errTooManyInterfaces
-		h.NoNAT = h.NoNAT || slices.Contains(s.natSides, index)
-	}
-	return h
 }
 
 // reconcile attaches missing hooks, sets the sysctls and updates the maps that describe the interfaces. If an interface
 // needs XDP and those programs are not loaded, it upgrades the data path to add them. The caller holds the writers' lock.
-func (f folder) reconcile(n needs) (*Health, error) {
+func (f folder) reconcile(n attach.Needs) (*Health, error) {
 	v, err := f.openToRead()
 	if err != nil {
 		return nil, err
@@ -138,27 +134,24 @@ func (f folder) reconcile(n needs) (*Health, error) {
 		return nil, err
 	}
 
-	if err := f.moveRules(s.newIndexes); err != nil {
+	if err := f.moveRules(s.NewIndexes); err != nil {
 		return nil, err
 	}
 
-	// An interface that is attached already keeps its LRO: an upgrade, which leaves it on, must lead to no reset.
-	_, warnings := f.turnOffLRO(s.devices, s.to.addedTo(s.from))
-	h, postponed := s.health(), ifaceHooks{}
+	warnings := s.TurnOffLRO()
+	h, postponed := s.health(), attach.Hooks{}
 	h.Warnings = warnings
 
-	if s.needsWiring() {
-		postponed = f.postponeXDP(s.to)
+	if s.NeedsWiring() {
+		postponed = f.postponeXDP(s.Desired)
 		err = f.attachEach(s, v.maps, h)
-	} else if s.staleMaps {
-		err = errors.Join(s.to.write(v.maps.Doors), describeDevices(v.maps, s.to))
+	} else if s.StaleMap || s.staleDevices {
+		err = errors.Join(s.Desired.Write(v.maps.Doors), describeDevices(v.maps, s.Desired))
 	}
 	if err != nil {
 		return nil, err
 	}
-	if s.staleRoster {
-		h.warn(f.writeRoster(s.roster))
-	}
+	h.warn(s.SaveRoster())
 	if s.staleSysctl {
 		warnings, h.Sysctls = loopback.Configure(f.Folder)
 		h.Warnings, h.SetSysctls = append(h.Warnings, warnings...), h.Sysctls == nil
@@ -166,7 +159,7 @@ func (f folder) reconcile(n needs) (*Health, error) {
 	}
 	h.warn(f.moveToXDP(postponed, n, h))
 	for at, i := range h.Attached {
-		h.Attached[at] = s.devices.Interface(i.Index, h.hooks[i.Index])
+		h.Attached[at] = s.Devices.Interface(i.Index, h.hooks[i.Index])
 	}
 	return h, nil
 }
@@ -185,61 +178,22 @@ func (f folder) attachEach(s *survey, m *directorMaps, h *Health) error {
 		return err
 	}
 	defer closePrograms(programs)
-	if err := describeDevices(m, s.to); err != nil {
+	if err := describeDevices(m, s.Desired); err != nil {
 		return err
 	}
-	w := wiring{upgrader: upgrader{folder: f}, devices: s.devices, programs: programs}
-	for _, i := range append([]Interface{pins.Loopback}, s.to.interfaces(s.devices)...) {
-		if s.from[i.Index] == s.to[i.Index] && !slices.Contains(s.lost, i.Index) {
-			continue
-		}
-		why, err := w.attachOne(i, s.to[i.Index])
-		if err == nil {
-			h.Attached = append(h.Attached, i)
-		} else {
-			why, h.Unhooked[i.Name] = s.from[i.Index], err
-			h.NoNAT = h.NoNAT || slices.Contains(s.natSides, i.Index)
-		}
-		if s.to[i.Index] = why; why == 0 {
-			delete(s.to, i.Index)
-		}
-	}
-	w.hooks = s.to
+	w := upgrader{folder: f}.newWiring(programs, s.Devices, nil)
+	h.Attached = w.Repair(s.Survey)
+	h.NoNAT = s.NoNAT
 	h.warn(w.finish(m)) // the new hooks work, and the next survey finds what is left to do
-	h.Warnings = append(h.Warnings, w.warnings...)
+	h.Warnings = append(h.Warnings, w.Warnings...)
 	return nil
-}
-
-// attachOne attaches the data path's programs to one interface, and always to lo as well. It falls back to TC if XDP
-// fails, and returns the pins.Reason that says which hook the interface got, and why.
-func (w *wiring) attachOne(i Interface, why pins.Reason) (pins.Reason, error) {
-	if _, _, err := w.devices.Receivers([]Interface{i}); err != nil {
-		return 0, err
-	}
-	w.hooks = ifaceHooks{}
-	if i.Index != loopbackIndex {
-		w.hooks[i.Index] = why
-	}
-	err := w.connect()
-	if _, taken := errors.AsType[*pins.ForeignProgramError](err); taken {
-		w.hooks[i.Index] = pins.XDPTaken
-		err = w.connect()
-	}
-	if err != nil {
-		return 0, err
-	}
-	lost, _, err := w.lostHooks(w.hooks)
-	if slices.Contains(lost, i.Index) && err == nil {
-		err = errors.New("its program is not pinned, or was removed again at once")
-	}
-	return w.hooks[i.Index], err
 }
 
 // postponeXDP edits the map of desired hooks so that interfaces get TC instead of XDP, if the XDP programs are not loaded
 // yet. It returns the original entries that it changed. Loading those programs takes seconds, and TC forwards meanwhile.
-func (f folder) postponeXDP(hooks ifaceHooks) ifaceHooks {
-	postponed := ifaceHooks{}
-	if !hooks.useXDP() || f.hasXDP() {
+func (f folder) postponeXDP(hooks attach.Hooks) attach.Hooks {
+	postponed := attach.Hooks{}
+	if !hooks.UseXDP() || f.hasXDP() {
 		return postponed
 	}
 	for index, why := range hooks {
@@ -250,7 +204,7 @@ func (f folder) postponeXDP(hooks ifaceHooks) ifaceHooks {
 	return postponed
 }
 
-func (f folder) moveToXDP(postponed ifaceHooks, n needs, h *Health) error {
+func (f folder) moveToXDP(postponed attach.Hooks, n attach.Needs, h *Health) error {
 	maps.DeleteFunc(postponed, func(index int, _ pins.Reason) bool { return h.hooks[index] != pins.XDPNotLoaded })
 	if len(postponed) == 0 {
 		return nil
@@ -264,8 +218,8 @@ func (f folder) moveToXDP(postponed ifaceHooks, n needs, h *Health) error {
 		return err
 	}
 	maps.DeleteFunc(postponed, func(index int, _ pins.Reason) bool { return !devices.Exists(index) })
-	if !n.mayReset {
-		postponed = postponed.withoutResets(devices)
+	if !n.MayReset {
+		postponed = postponed.WithoutResets(devices)
 	}
 
 	to := maps.Clone(h.hooks)

@@ -69,7 +69,7 @@ func TestReconcile(t *testing.T) {
 	}
 	wantReconciled(t, "created again", "a:tc")
 
-	for kind, name := range map[*hookKind]string{&entryHook: "a", &hookKinds[2]: "a", &localHook: "lo"} {
+	for kind, name := range map[*hookKind]string{&entryHook: "a", &egressHook: "a", &localHook: "lo"} {
 		h, err := Reconcile()
 		must.NoError(t, err)
 		if removeHook(t, f, *kind, name); len(h.links) > 0 && h.Holds() { // before Linux 6.6 hooks are filters

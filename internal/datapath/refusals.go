@@ -13,6 +13,8 @@ import (
 	"github.com/cilium/ebpf/link"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/datapath/attach"
+	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 )
 
@@ -42,10 +44,10 @@ func refusalReason(errno unix.Errno) string { return cmp.Or(refusalReasons[errno
 
 // watchRefusals attaches the tracing programs that count frames refused by drivers, replacing any earlier ones. The
 // caller must hold the lock. It fails on a kernel without BTF or tracing, which does not affect forwarding.
-func (f folder) watchRefusals(maps *directorMaps) error {
+func watchRefusals(f pins.Folder, maps *directorMaps) error {
 	return traceRefusals(maps, func(name string, l link.Link) error {
 		defer l.Close() // the pin keeps it
-		pin := f.Pin(tracePrefix + name)
+		pin := f.Pin(attach.TracePrefix + name)
 		if err := os.Remove(pin); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}

@@ -83,7 +83,8 @@ func TestInterfaceMovedAway(t *testing.T) {
 	}
 	must.NoError(t, Unload())
 	in(func() {
-		place, err := pins.FindTC(entryHook.on(Interface{Index: links.Device(t, frontName).Attrs().Index}), "/none")
+		front := Interface{Index: links.Device(t, frontName).Attrs().Index}
+		place, err := pins.FindTC(pins.TCHook{Name: entryHook.filter(), To: front, Ingress: true}, "/none")
 		if err != nil || place.Attached || len(place.Before) > 0 {
 			t.Errorf("the interface that was moved away still runs %+v (%v)", place, err)
 		}

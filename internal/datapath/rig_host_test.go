@@ -1,6 +1,11 @@
 package datapath
 
-import "github.com/drover-lvs/drover/internal/sys/sysctl"
+import (
+	"strconv"
+
+	"github.com/drover-lvs/drover/internal/datapath/pins"
+	"github.com/drover-lvs/drover/internal/sys/sysctl"
+)
 
 // writeSettings sets sysctls, by their names.
 func writeSettings(settings map[string]string) error {
@@ -11,3 +16,16 @@ func writeSettings(settings map[string]string) error {
 	}
 	return nil
 }
+
+// A hookKind names one of the data path's TC hooks. Later versions look for its pins and filters by these names.
+type hookKind struct{ name string }
+
+var (
+	entryHook  = hookKind{"in"}
+	egressHook = hookKind{"out"}
+	localHook  = hookKind{"local"}
+)
+
+func (k hookKind) pin(index int) string { return pins.HookPrefix + k.name + "_" + strconv.Itoa(index) }
+
+func (k hookKind) filter() string { return "drover_" + k.name }

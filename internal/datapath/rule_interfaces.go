@@ -3,35 +3,21 @@ package datapath
 import (
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"net"
 	"sync/atomic"
 
-	"github.com/drover-lvs/drover/internal/datapath/pins"
+	"github.com/drover-lvs/drover/internal/datapath/attach"
 )
 
 // Users name the interface of an access or mark rule, but the programs compare indexes. While an interface is missing,
 // its rules keep the index that the roster has for it. When it is back, they get its new one before it gets its hook.
-
-// standInIndex returns the index that the roster has for an interface that has never existed. Real ones are smaller.
-func standInIndex(name string) int { return int(1<<31 | crc32.ChecksumIEEE([]byte(name))) }
-
-// rosterIndexes returns the roster's index of each name. It is empty if there is no roster.
-func (f folder) rosterIndexes() map[string]int {
-	indexes := map[string]int{}
-	r, _, _ := f.readRoster(&pins.Devices{}, nil) // the commands that need a roster report its errors
-	for name, m := range r.Interfaces {
-		indexes[name] = m.Index
-	}
-	return indexes
-}
 
 // ruleIndex returns the index that a rule has for an interface.
 func (f folder) ruleIndex(name string) (uint32, error) {
 	if link, err := InterfaceByName(name); err == nil {
 		return uint32(link.Index), nil
 	}
-	if index := f.rosterIndexes()[name]; index != 0 {
+	if index := attach.RosterIndexes(f.Folder)[name]; index != 0 {
 		return uint32(index), nil
 	}
 	return 0, fmt.Errorf("interface %q does not exist here", name)
@@ -42,24 +28,12 @@ func (f folder) ruleInterface(index uint32) string {
 	if link, err := net.InterfaceByIndex(int(index)); err == nil {
 		return link.Name
 	}
-	for name, known := range f.rosterIndexes() {
+	for name, known := range attach.RosterIndexes(f.Folder) {
 		if known == int(index) {
 			return name
 		}
 	}
 	return fmt.Sprint(index)
-}
-
-// newIndexes maps the old index to the new one, for each interface that has appeared since the roster was saved.
-func (r roster) newIndexes(devices *pins.Devices) map[uint32]uint32 {
-	moves := map[uint32]uint32{}
-	for name, m := range r.Interfaces {
-		index := devices.IndexOf(name)
-		if index != 0 && m.Index != 0 && !devices.Exists(m.Index) {
-			moves[uint32(m.Index)] = uint32(index)
-		}
-	}
-	return moves
 }
 
 // moveRules gives the rules in force their interfaces' new indexes. The caller holds the writers' lock.

@@ -67,7 +67,7 @@ func checkSharing(t *testing.T, f folder) {
 
 	h, err := Reconcile()
 	must.NoError(t, err)
-	if pinned, _ := filepath.Glob(f.Pin(pins.HookPrefix + "*")); h.links == nil || len(h.links) == 0 && len(pinned) > 0 || !h.links.attached() {
+	if pinned, _ := filepath.Glob(f.Pin(pins.HookPrefix + "*")); h.links == nil || len(h.links) == 0 && len(pinned) > 0 || !h.links.Attached() {
 		t.Errorf("Holds polls %v, and the links are %v", h.links, pinned)
 	}
 	must.NoError(t, os.Rename(f.Pin(pins.ReadyPin), f.Pin("away")))

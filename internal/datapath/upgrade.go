@@ -10,6 +10,7 @@ import (
 
 	"github.com/cilium/ebpf"
 
+	"github.com/drover-lvs/drover/internal/datapath/attach"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
@@ -96,11 +97,11 @@ func (s upgrader) upgrade(spec *ebpf.CollectionSpec, force bool) (*Upgraded, err
 
 // replace loads the new programs so that they use the running maps, and switches traffic to them.
 func (s upgrader) replace(running map[string]*ebpf.Map, spec *ebpf.CollectionSpec, changes []MapChange) ([]ProgramChange, error) {
-	_, attached, err := s.ifaceHooks()
+	_, attached, err := attach.ReadHooks(s.Folder)
 	if err != nil {
 		return nil, err
 	}
-	if !attached.useXDP() && !s.addXDP {
+	if !attached.UseXDP() && !s.addXDP {
 		withoutXDP(spec)
 	}
 	objects, err := loadOver(running, spec, changes)
@@ -121,7 +122,7 @@ func (s upgrader) replace(running map[string]*ebpf.Map, spec *ebpf.CollectionSpe
 	if err := s.fill(objects, running, spec, changes); err != nil {
 		return nil, err
 	}
-	if err := errors.Join(attached.write(objects.Doors), describeDevices(&objects.directorMaps, attached)); err != nil {
+	if err := errors.Join(attached.Write(objects.Doors), describeDevices(&objects.directorMaps, attached)); err != nil {
 		return nil, err
 	}
 	// Clear the old object's checksum, so that no command trusts it from here on.

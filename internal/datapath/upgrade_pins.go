@@ -5,11 +5,10 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/cilium/ebpf"
-	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/datapath/attach"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
@@ -140,14 +139,14 @@ func (s upgrader) activate() error {
 	}
 	defer closePrograms(programs)
 	if programs[tcProgDroverTc] == nil {
-		err = s.runLegacy(programs[directorProgDroverXdp])
+		err = attach.RunLegacy(s.Folder, programs[directorProgDroverXdp])
 	} else {
 		err = s.wire(programs)
 	}
 	if err != nil {
 		return err
 	}
-	waitForPrograms() // the new timer may change the table in ways that the old programs don't know
+	pins.WaitForPrograms() // the new timer may change the table in ways that the old programs don't know
 	if err := startTimer(programs[directorProgStartTimer]); err != nil {
 		return err
 	}
@@ -161,16 +160,16 @@ func (s upgrader) wire(programs programSet) error {
 		return err
 	}
 	defer maps.Close() //nolint:errcheck // pinned
-	w := wiring{upgrader: s, programs: programs}
-	if w.devices, err = pins.ReadDevices(); err != nil {
+	w := s.newWiring(programs, nil, nil)
+	if w.Devices, err = pins.ReadDevices(); err != nil {
 		return err
 	}
-	if w.hooks, err = readIfaceHooks(maps.Doors, w.devices); err != nil {
+	if w.Hooks, err = attach.HooksIn(maps.Doors, w.Devices); err != nil {
 		return err
 	}
-	w.hooks = w.hooks.withoutResets(w.devices) // XDP may have been detached behind our back
+	w.Hooks = w.Hooks.WithoutResets(w.Devices) // XDP may have been detached behind our back
 
-	if err := w.connect(); err != nil {
+	if err := w.Connect(); err != nil {
 		return connectError{err}
 	}
 	return w.finish(maps)
@@ -183,22 +182,22 @@ func (s upgrader) revert() error {
 		return err
 	}
 	defer closePrograms(programs)
-	w := wiring{upgrader: s, programs: programs}
+	w := s.newWiring(programs, nil, nil)
 	if programs[tcProgDroverTc] == nil {
-		err = s.runLegacy(programs[directorProgDroverXdp])
-	} else if w.devices, w.hooks, err = s.ifaceHooks(); err == nil {
-		err = w.connect()
+		err = attach.RunLegacy(s.Folder, programs[directorProgDroverXdp])
+	} else if w.Devices, w.Hooks, err = attach.ReadHooks(s.Folder); err == nil {
+		err = w.Connect()
 	}
 	if err != nil {
 		return err
 	}
-	waitForPrograms()
+	pins.WaitForPrograms()
 	return s.dropNext()
 }
 
 // promotePins renames the new pins over the old ones, which releases the old maps and programs.
 func (s upgrader) promotePins() error {
-	waitForPrograms()
+	pins.WaitForPrograms()
 	names, err := s.nextPins()
 	if err != nil {
 		return err
@@ -210,14 +209,4 @@ func (s upgrader) promotePins() error {
 		s.reached("rename " + name)
 	}
 	return nil
-}
-
-// waitForPrograms waits until no packet is still running through a replaced program. Programs run in RCU read-side
-// sections, and membarrier(2) waits for those in progress. Kernels with nohz_full CPUs refuse that call, so it sleeps
-// there.
-func waitForPrograms() {
-	const cmdGlobal = 1 // MEMBARRIER_CMD_GLOBAL of linux/membarrier.h
-	if _, _, errno := unix.Syscall(unix.SYS_MEMBARRIER, cmdGlobal, 0, 0); errno != 0 {
-		time.Sleep(100 * time.Millisecond) // a packet takes microseconds
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/vishvananda/netlink"
 
+	"github.com/drover-lvs/drover/internal/datapath/attach"
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
@@ -40,7 +41,7 @@ func TestSlowHooks(t *testing.T) {
 
 func (d *installed) wantHook(name string, want pins.Reason) {
 	d.t.Helper()
-	_, attached, err := d.ifaceHooks()
+	_, attached, err := attach.ReadHooks(d.Folder)
 	must.NoError(d.t, err)
 	got, xdp := attached[links.Device(d.t, name).Attrs().Index], links.XDPOn(d.t, name) != 0
 	if got != want || xdp != (want.Hook() == pins.XDP) {
@@ -60,7 +61,7 @@ func (d *installed) wantProblem(text string) {
 
 func (d *installed) moveKilled(why pins.Reason) {
 	d.t.Helper()
-	devices, from, err := d.ifaceHooks()
+	devices, from, err := attach.ReadHooks(d.Folder)
 	must.NoError(d.t, err)
 	to := maps.Clone(from)
 	to[links.Device(d.t, frontName).Attrs().Index] = why
@@ -91,18 +92,4 @@ func (d *installed) refusedByDriver() {
 	must.NoError(d.t, netlink.LinkSetName(links.Device(d.t, "br0"), "renamed"))
 	d.move("")
 	d.wantHook("renamed", pins.DriverRefused)
-}
-
-func TestGainingXDP(t *testing.T) {
-	card := func(name string) netlink.Link {
-		return &netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: name, ParentDev: "0000:00:03.0"}}
-	}
-	devices := &pins.Devices{ByIndex: map[int]netlink.Link{2: card("misjudged"), 3: card("chosen"), 4: card("native"), 5: &netlink.Veth{}}}
-	attached := ifaceHooks{2: pins.DriverLacksXDP, 3: pins.AskedForTC, 4: pins.DriverHasXDP, 5: pins.DriverLacksXDP}
-	if diff := cmp.Diff([]string{"misjudged"}, attached.gainingXDP(devices)); diff != "" {
-		t.Error(diff)
-	}
-	if diff := cmp.Diff(attached, attached.corrected(devices)); diff != "" {
-		t.Errorf("a card moves while it carries traffic: %s", diff)
-	}
 }

@@ -1,4 +1,4 @@
-package datapath
+package attach
 
 import (
 	"net"
@@ -7,42 +7,47 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
-// SharedHook names other programs that see an interface's incoming packets, in the order in which they run.
-type SharedHook struct {
-	Interface string   `json:"interface"`
-	Before    []string `json:"before,omitempty"` // the data path gets only what these pass on
-	After     []string `json:"after,omitempty"`  // these don't see what the data path forwards
+// Status describes the attached interfaces, and what is wrong with them.
+type Status struct {
+	Interfaces []pins.Interface // sorted by name
+	Detached   []string         // interfaces whose hook was removed
+	Missing    []string         // interfaces that should have a hook and don't exist
+	Excess     []string         // interfaces without a hook, because too many have one
+	LRO        []string         // cards that have LRO on
+	NeedTC     []pins.Interface // interfaces that use XDP and no longer suit it
+	OtherVLANs []string         // VLANs on attached interfaces that are not attached themselves
+	Loopback   bool             // lo is up and has its hook
+
+	// Shared has the other programs that see an interface's incoming packets, by interface index.
+	Shared map[int]pins.Placement
 }
 
-// attachedInterfaces returns the attached interfaces that still exist, sorted by name.
-func (f folder) attachedInterfaces() ([]Interface, error) {
-	var s Status
-	err := f.addInterfaces(&s)
-	return s.Interfaces, err
+// ReadStatus compares the hooks that the data path has recorded with the programs that are attached in the kernel.
+// With an error, it returns what it has found so far.
+func ReadStatus(f pins.Folder) (*Status, error) {
+	s := &Status{Shared: map[int]pins.Placement{}}
+	return s, addInterfaces(f, s)
 }
 
-// addInterfaces fills in the fields of a Status that describe interfaces. It compares the hooks that the data path has
-// recorded with the programs that are attached in the kernel.
-func (f folder) addInterfaces(s *Status) error {
-	if _, err := os.Stat(f.Pin(directorMapDoors)); err != nil { // a version that has only XDP links
+func addInterfaces(f pins.Folder, s *Status) error {
+	if _, err := os.Stat(f.Pin(hooksPin)); err != nil { // a version that has only XDP links
 		s.Interfaces, err = f.XDPInterfaces()
 		return err
 	}
-	devices, attached, err := f.ifaceHooks()
+	devices, attached, err := ReadHooks(f)
 	if err != nil {
 		return err
 	}
 	s.Interfaces, s.OtherVLANs = attached.interfaces(devices), otherVLANs(attached, devices)
-	r, _, err := f.readRoster(devices, attached)
+	r, _, err := readRoster(f, devices, attached)
 	if err != nil {
 		return err
 	}
 	r = r.followed(devices, attached)
 	s.Missing = r.missing(devices)
-	s.Deleted = len(s.Missing)
 	s.LRO = namesWithLRO(devices, attached)
 	s.addUnattached(r, attached, devices)
-	if err := f.addAdvice(s.Interfaces, attached, devices); err != nil {
+	if err := addAdvice(f, s.Interfaces, attached, devices); err != nil {
 		return err
 	}
 
@@ -51,19 +56,19 @@ func (f folder) addInterfaces(s *Status) error {
 		if corrected[i.Index] != attached[i.Index] {
 			s.NeedTC = append(s.NeedTC, devices.Interface(i.Index, corrected[i.Index]))
 		}
-		if err := f.addPlace(s, i, devices); err != nil {
+		if err := addPlace(f, s, i, devices); err != nil {
 			return err
 		}
 	}
-	local, err := pins.FindTC(localHook.on(pins.Loopback), f.Pin(localHook.pin(loopbackIndex)))
-	s.HasPair = local.Attached && devices.ByIndex[loopbackIndex].Attrs().Flags&net.FlagUp != 0
+	local, err := pins.FindTC(localHook.on(pins.Loopback), f.Pin(localHook.pin(pins.Loopback.Index)))
+	s.Loopback = local.Attached && devices.ByIndex[pins.Loopback.Index].Attrs().Flags&net.FlagUp != 0
 	return err
 }
 
 // addUnattached names the interfaces that the roster calls for, and that are not attached.
-func (s *Status) addUnattached(r roster, attached ifaceHooks, devices *pins.Devices) {
+func (s *Status) addUnattached(r roster, attached Hooks, devices *pins.Devices) {
 	var addressed []int
-	if len(attached) == maxInterfaces { // otherwise the next command attaches those
+	if len(attached) == MaxInterfaces { // otherwise the next command attaches those
 		addresses, _ := devices.Addresses() // without them, only the named interfaces are reported
 		addressed = devices.Addressed(addresses)
 	}
@@ -80,8 +85,8 @@ func (s *Status) addUnattached(r roster, attached ifaceHooks, devices *pins.Devi
 }
 
 // addAdvice says for each card at TC what its driver objects to, and which commands would give it XDP.
-func (f folder) addAdvice(interfaces []Interface, attached ifaceHooks, devices *pins.Devices) error {
-	notes, err := f.readCardNotes()
+func addAdvice(f pins.Folder, interfaces []pins.Interface, attached Hooks, devices *pins.Devices) error {
+	notes, err := readCardNotes(f)
 	if err != nil {
 		return err
 	}
@@ -96,7 +101,7 @@ func (f folder) addAdvice(interfaces []Interface, attached ifaceHooks, devices *
 	return nil
 }
 
-func (f folder) addPlace(s *Status, i Interface, devices *pins.Devices) error {
+func addPlace(f pins.Folder, s *Status, i pins.Interface, devices *pins.Devices) error {
 	kind, device := entryHook, devices.ByIndex[i.Index]
 	if i.Hook == pins.XDP {
 		kind = handOverHook
@@ -114,14 +119,14 @@ func (f folder) addPlace(s *Status, i Interface, devices *pins.Devices) error {
 		place.Before = append([]string{pins.XDPProgram(device) + " (XDP)"}, place.Before...)
 	}
 	if len(place.Before)+len(place.After) > 0 {
-		s.Shared = append(s.Shared, SharedHook{i.Name, place.Before, place.After})
+		s.Shared[i.Index] = place
 	}
 	return nil
 }
 
 // otherVLANs returns the VLAN devices that have no hook of their own, although their parent interface has
 // one. Their packets go to the host.
-func otherVLANs(attached ifaceHooks, devices *pins.Devices) (names []string) {
+func otherVLANs(attached Hooks, devices *pins.Devices) (names []string) {
 	for _, device := range devices.All {
 		a := device.Attrs()
 		if device.Type() == "vlan" && attached[a.ParentIndex] != 0 && attached[a.Index] == 0 && attached[a.MasterIndex] == 0 {

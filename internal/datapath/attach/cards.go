@@ -1,4 +1,4 @@
-package datapath
+package attach
 
 import (
 	"encoding/json"
@@ -23,7 +23,7 @@ type cardNotes struct {
 func (n cardNotes) hadLRO() []int { return slices.Sorted(maps.Keys(n.HadLRO)) }
 
 // readCardNotes returns the notes. Versions before 0.5.0 leave none, and a damaged file counts as none.
-func (f folder) readCardNotes() (cardNotes, error) {
+func readCardNotes(f pins.Folder) (cardNotes, error) {
 	notes := cardNotes{HadLRO: map[int]bool{}, Refusals: map[int]string{}}
 	if err := pins.RefuseShared(pins.StateFolder()); err != nil {
 		return notes, err
@@ -44,21 +44,15 @@ func (f folder) readCardNotes() (cardNotes, error) {
 	return notes, nil
 }
 
-// DamagedCardNotes returns the path of the loaded data path's notes about cards if they are damaged, or else "".
-func DamagedCardNotes() (path string) {
-	_ = withFolder(func(f folder) error { // the caller's own work meets any other error
-		notes, err := f.readCardNotes()
-		if notes.damaged {
-			path = f.CardsPath()
-		}
-		return err
-	})
-	return path
+// HasDamagedNotes reports whether the file of notes about cards exists, but can't be parsed.
+func HasDamagedNotes(f pins.Folder) bool {
+	notes, _ := readCardNotes(f) // the commands that need the notes report other errors
+	return notes.damaged
 }
 
 // editCardNotes changes the notes. The caller holds the lock.
-func (f folder) editCardNotes(edit func(cardNotes)) error {
-	notes, err := f.readCardNotes()
+func editCardNotes(f pins.Folder, edit func(cardNotes)) error {
+	notes, err := readCardNotes(f)
 	if err != nil {
 		return err
 	}
@@ -80,10 +74,10 @@ type lroSwitch interface {
 
 // turnOffLRO turns LRO off for the cards below these interfaces, and returns those cards. A card that keeps it is no
 // error: status reports it.
-func (f folder) turnOffLRO(devices lroSwitch, interfaces []int) (changed []int, warnings []string) {
+func turnOffLRO(f pins.Folder, devices lroSwitch, interfaces []int) (changed []int, warnings []string) {
 	for _, card := range devices.CardsWithLRO(interfaces) {
 		// The note comes first, so that an unload restores what a killed command has changed.
-		err := f.editCardNotes(func(n cardNotes) { n.HadLRO[card.Index] = true })
+		err := editCardNotes(f, func(n cardNotes) { n.HadLRO[card.Index] = true })
 		if err == nil {
 			err = devices.SetLRO(card.Index, false)
 		}
@@ -108,9 +102,9 @@ func restoreLRO(devices lroSwitch, cards []int) (err error) {
 	return err
 }
 
-// restoreCards undoes all that the data path has changed about cards.
-func (f folder) restoreCards() error {
-	notes, err := f.readCardNotes()
+// RestoreCards undoes all that the data path has changed about cards.
+func RestoreCards(f pins.Folder) error {
+	notes, err := readCardNotes(f)
 	if err != nil || len(notes.HadLRO) == 0 {
 		return err
 	}
@@ -123,8 +117,8 @@ func (f folder) restoreCards() error {
 }
 
 // namesWithLRO returns the names of the cards that merge packets for the attached interfaces.
-func namesWithLRO(devices lroSwitch, attached ifaceHooks) (names []string) {
-	for _, card := range devices.CardsWithLRO(attached.indexes()) {
+func namesWithLRO(devices lroSwitch, attached Hooks) (names []string) {
+	for _, card := range devices.CardsWithLRO(attached.Indexes()) {
 		names = append(names, card.Name)
 	}
 	return names

@@ -1,10 +1,11 @@
-package datapath
+package attach
 
 import (
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io/fs"
 	"maps"
 	"os"
@@ -29,7 +30,7 @@ type member struct {
 
 // readRoster returns the saved list of interfaces that should have a hook. If there is none, as after a load by an
 // earlier version, it returns the attached interfaces, and stored is false.
-func (f folder) readRoster(devices *pins.Devices, attached ifaceHooks) (r roster, stored bool, err error) {
+func readRoster(f pins.Folder, devices *pins.Devices, attached Hooks) (r roster, stored bool, err error) {
 	if err := pins.RefuseShared(pins.StateFolder()); err != nil {
 		return r, false, err
 	}
@@ -45,14 +46,14 @@ func (f folder) readRoster(devices *pins.Devices, attached ifaceHooks) (r roster
 	return r, false, nil
 }
 
-func (f folder) writeRoster(r roster) error {
+func writeRoster(f pins.Folder, r roster) error {
 	if err := pins.WriteState(f.RosterPath(), r); err != nil {
 		return fmt.Errorf("save the names of the interfaces: %w", err)
 	}
 	return nil
 }
 
-func (r roster) add(interfaces ...Interface) {
+func (r roster) add(interfaces ...pins.Interface) {
 	for _, i := range interfaces {
 		m := member{Index: i.Index}
 		if i.Asked {
@@ -72,30 +73,21 @@ func (r roster) expect(name string, hook pins.Hook) {
 	r.Interfaces[name] = m
 }
 
-// Expect records that these interfaces should have these hooks, and attaches none. Reconcile tries that, and until it
-// succeeds, status reports them.
-func Expect(hooks map[string]pins.Hook) error {
-	return withFolder(func(f folder) error {
-		unlock, err := f.lockLoaded()
-		if err != nil {
-			return err
-		}
-		defer unlock()
+// Expect records in the roster that these interfaces should have these hooks. It attaches none.
+func Expect(f pins.Folder, hooks map[string]pins.Hook) error {
+	devices, attached, err := ReadHooks(f)
+	if err != nil {
+		return err
+	}
+	r, _, err := readRoster(f, devices, attached)
+	if err != nil {
+		return err
+	}
 
-		devices, attached, err := f.ifaceHooks()
-		if err != nil {
-			return err
-		}
-		r, _, err := f.readRoster(devices, attached)
-		if err != nil {
-			return err
-		}
-
-		for name, hook := range hooks {
-			r.expect(name, hook)
-		}
-		return f.writeRoster(r)
-	})
+	for name, hook := range hooks {
+		r.expect(name, hook)
+	}
+	return writeRoster(f, r)
 }
 
 func (r roster) equal(other roster) bool {
@@ -104,7 +96,7 @@ func (r roster) equal(other roster) bool {
 
 // followed returns a copy of the roster (the interfaces that should have a hook) with each interface's current index. A
 // renamed interface is listed under its old and its new name, because it may be created again under either.
-func (r roster) followed(devices *pins.Devices, attached ifaceHooks) roster {
+func (r roster) followed(devices *pins.Devices, attached Hooks) roster {
 	next := roster{Auto: r.Auto, Interfaces: maps.Clone(r.Interfaces)}
 	for name, m := range r.Interfaces {
 		if index := devices.IndexOf(name); index != 0 {
@@ -144,7 +136,7 @@ func (r roster) covered(devices *pins.Devices) map[int]bool {
 // hooks returns the hook that each interface should have. It starts from the current hooks (attached), and adds the
 // interfaces that the roster lists by name and those that the services use (needed). If the user named no interface, it also
 // adds those with a global address (addressed).
-func (r roster) hooks(devices *pins.Devices, attached ifaceHooks, needed, addressed []int) ifaceHooks {
+func (r roster) hooks(devices *pins.Devices, attached Hooks, needed, addressed []int) Hooks {
 	next := attached.corrected(devices)
 	// XDP forbids some settings, such as a large MTU, so an interface gets its hook only once it is up.
 	add := func(index int, why pins.Reason) {
@@ -179,4 +171,29 @@ func (r roster) hooks(devices *pins.Devices, attached ifaceHooks, needed, addres
 		add(index, pins.NotNamed)
 	}
 	return next
+}
+
+// standInIndex returns the index that the roster has for an interface that has never existed. Real ones are smaller.
+func standInIndex(name string) int { return int(1<<31 | crc32.ChecksumIEEE([]byte(name))) }
+
+// RosterIndexes returns the roster's index of each name. It is empty if there is no roster.
+func RosterIndexes(f pins.Folder) map[string]int {
+	indexes := map[string]int{}
+	r, _, _ := readRoster(f, &pins.Devices{}, nil) // the commands that need a roster report its errors
+	for name, m := range r.Interfaces {
+		indexes[name] = m.Index
+	}
+	return indexes
+}
+
+// newIndexes maps the old index to the new one, for each interface that has appeared since the roster was saved.
+func (r roster) newIndexes(devices *pins.Devices) map[uint32]uint32 {
+	moves := map[uint32]uint32{}
+	for name, m := range r.Interfaces {
+		index := devices.IndexOf(name)
+		if index != 0 && m.Index != 0 && !devices.Exists(m.Index) {
+			moves[uint32(m.Index)] = uint32(index)
+		}
+	}
+	return moves
 }

@@ -1,4 +1,4 @@
-package datapath
+package attach
 
 import (
 	"errors"
@@ -20,10 +20,10 @@ type fakeCards struct {
 	fixed, forwarding int
 }
 
-func (c fakeCards) CardsWithLRO(interfaces []int) (cards []Interface) {
+func (c fakeCards) CardsWithLRO(interfaces []int) (cards []pins.Interface) {
 	for _, index := range interfaces {
 		if c.lro[index] {
-			cards = append(cards, Interface{Index: index})
+			cards = append(cards, pins.Interface{Index: index})
 		}
 	}
 	return cards
@@ -52,7 +52,7 @@ func TestLROComesBack(t *testing.T) {
 		fixed: fixed, forwarding: forwarding,
 	}
 
-	changed, warnings := f.turnOffLRO(cards, []int{plain, forwarding, unplugged, fixed, wasOff})
+	changed, warnings := turnOffLRO(f, cards, []int{plain, forwarding, unplugged, fixed, wasOff})
 	if !slices.Equal(changed, []int{plain, forwarding, unplugged}) || !slices.Equal(warnings, []string{"it is fixed"}) {
 		t.Errorf("changed %v, with the warnings %q", changed, warnings)
 	}
@@ -63,7 +63,7 @@ func TestLROComesBack(t *testing.T) {
 
 	delete(cards.lro, unplugged)
 	cards.fixed = 0
-	must.NoError(t, restoreLRO(cards, must.Get(f.readCardNotes()).hadLRO()))
+	must.NoError(t, restoreLRO(cards, must.Get(readCardNotes(f)).hadLRO()))
 	want = map[int]bool{plain: true, forwarding: false, fixed: true, wasOff: false, unused: true}
 	if diff := cmp.Diff(want, cards.lro); diff != "" {
 		t.Errorf("LRO after an unload (-want +got):\n%s", diff)
@@ -83,19 +83,19 @@ func TestWithoutResets(t *testing.T) {
 		asked:     card(unix.IFF_LOWER_UP, nil),
 		atTC:      card(unix.IFF_LOWER_UP, nil),
 	}}
-	desired := ifaceHooks{
+	desired := Hooks{
 		live: pins.DriverHasXDP, noCarrier: pins.DriverHasXDP, attached: pins.DriverHasXDP,
 		virtual: pins.AskedForXDP, asked: pins.AskedForXDP, atTC: pins.AskedForTC,
 	}
 
 	want := maps.Clone(desired)
 	want[live], want[asked] = pins.AvoidsReset, pins.AvoidsReset
-	if diff := cmp.Diff(want, desired.withoutResets(devices)); diff != "" {
+	if diff := cmp.Diff(want, desired.WithoutResets(devices)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 
 	for keepLinks, want := range map[bool]pins.Reason{false: pins.DriverHasXDP, true: pins.AvoidsReset} {
-		got, _, err := Options{KeepLinks: keepLinks}.chooseHooks(ifaceHooks{}, []Interface{{Index: live}}, devices)
+		got, _, err := Request{KeepLinks: keepLinks}.chooseHooks(Hooks{}, []pins.Interface{{Index: live}}, devices)
 		if err != nil || got[live] != want {
 			t.Errorf("a load with KeepLinks %t: %q, %v; want %q", keepLinks, got[live], err, want)
 		}
@@ -109,7 +109,7 @@ func TestResets(t *testing.T) {
 	devices := &pins.Devices{ByIndex: map[int]netlink.Link{
 		2: card("xdp", unix.IFF_LOWER_UP), 3: card("lro", unix.IFF_LOWER_UP), 4: card("tc", unix.IFF_LOWER_UP), 5: card("down", 0),
 	}}
-	hooks := ifaceHooks{2: pins.DriverHasXDP, 3: pins.AskedForTC, 4: pins.AskedForTC, 5: pins.DriverHasXDP}
+	hooks := Hooks{2: pins.DriverHasXDP, 3: pins.AskedForTC, 4: pins.AskedForTC, 5: pins.DriverHasXDP}
 
 	const unplugged = 6
 	if got := hooks.resets([]int{2, 3, unplugged}, devices); !slices.Equal(got, []string{"lro", "xdp"}) {
@@ -120,22 +120,36 @@ func TestResets(t *testing.T) {
 // TestBondAwaitsItsPorts: detaching XDP would be for good, as a running director does not attach it again.
 func TestBondAwaitsItsPorts(t *testing.T) {
 	devices := &pins.Devices{ByIndex: map[int]netlink.Link{2: &netlink.Bond{}}}
-	if got := (ifaceHooks{2: pins.DriverHasXDP}).corrected(devices)[2]; got != pins.DriverHasXDP {
+	if got := (Hooks{2: pins.DriverHasXDP}).corrected(devices)[2]; got != pins.DriverHasXDP {
 		t.Errorf("a bond without ports gets %s, because %s", got.Hook(), got)
 	}
 }
 
 func TestLimited(t *testing.T) {
-	attached, desired := ifaceHooks{}, ifaceHooks{2: pins.VirtualDevice, 3: pins.VirtualDevice, 4: pins.VirtualDevice}
-	for n := range maxInterfaces - 1 {
+	attached, desired := Hooks{}, Hooks{2: pins.VirtualDevice, 3: pins.VirtualDevice, 4: pins.VirtualDevice}
+	for n := range MaxInterfaces - 1 {
 		attached[10+n], desired[10+n] = pins.VirtualDevice, pins.VirtualDevice
 	}
 
 	got, excess := desired.limited(attached)
-	if len(got) != maxInterfaces || got[2] == 0 || !slices.Equal(excess, []int{3, 4}) {
+	if len(got) != MaxInterfaces || got[2] == 0 || !slices.Equal(excess, []int{3, 4}) {
 		t.Errorf("%d interfaces, and %v are left out", len(got), excess)
 	}
 	if _, excess := got.limited(attached); len(excess) > 0 {
-		t.Errorf("%v are left out of exactly %d", excess, maxInterfaces)
+		t.Errorf("%v are left out of exactly %d", excess, MaxInterfaces)
+	}
+}
+
+func TestGainingXDP(t *testing.T) {
+	card := func(name string) netlink.Link {
+		return &netlink.Device{LinkAttrs: netlink.LinkAttrs{Name: name, ParentDev: "0000:00:03.0"}}
+	}
+	devices := &pins.Devices{ByIndex: map[int]netlink.Link{2: card("misjudged"), 3: card("chosen"), 4: card("native"), 5: &netlink.Veth{}}}
+	attached := Hooks{2: pins.DriverLacksXDP, 3: pins.AskedForTC, 4: pins.DriverHasXDP, 5: pins.DriverLacksXDP}
+	if diff := cmp.Diff([]string{"misjudged"}, attached.GainingXDP(devices)); diff != "" {
+		t.Error(diff)
+	}
+	if diff := cmp.Diff(attached, attached.corrected(devices)); diff != "" {
+		t.Errorf("a card moves while it carries traffic: %s", diff)
 	}
 }
