@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sys/unix"
 
-	"github.com/drover-lvs/drover/internal/agent/backup"
 	"github.com/drover-lvs/drover/internal/agent/filesync"
 	"github.com/drover-lvs/drover/internal/agent/locks"
 	"github.com/drover-lvs/drover/internal/agent/mariadb"
@@ -38,7 +37,7 @@ func agentKinds() []daemon.Kind {
 		realserver.Kind(),
 		filesync.Kind(),
 		mariadb.Kind(),
-		backup.KindWith(agentTrees, agentAdminPort), // after file sync, because it reads those settings when it starts
+		backupKind(), // after file sync, because it reads those settings when it starts
 		locks.Kind(),
 		report.Kind(),
 		offer.Kind(),
@@ -111,7 +110,7 @@ func runAgent(ctx context.Context, env *environment, f *agentFlags) error {
 	if f.state == "" {
 		f.state = unitAgentFolder
 	}
-	logger, closeLog := openLog(env, &directorFlags{console: f.console, detail: f.detail})
+	logger, closeLog := openLog(env, logOptions{console: f.console, detail: f.detail})
 	defer closeLog()
 	supervisor := daemon.NewSupervisor(env.getenv)
 	if _, err := os.Stat(f.file); err != nil && !f.clear {

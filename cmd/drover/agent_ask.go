@@ -95,8 +95,10 @@ func drawAgentWarnings(p *printer, s *daemon.Snapshot) error {
 	return nil
 }
 
-// warnOfConfig prints a warning about drover.conf, for a command that reads the file itself.
-func (env *environment) warnOfConfig(f syntax.Finding) { fmt.Fprintf(env.stderr, "warning: %s\n", f) }
+// warnTo returns a function that prints a warning about drover.conf, for a command that reads the file itself.
+func warnTo(env *environment) func(syntax.Finding) {
+	return func(f syntax.Finding) { fmt.Fprintf(env.stderr, "warning: %s\n", f) }
+}
 
 // newAgentLogs returns `drover agent logs`, which shows the agent's events.
 func newAgentLogs(env *environment) *cobra.Command {
@@ -205,7 +207,7 @@ read; 5 for any error.`,
 			findings = append(findings, setuidFindings(file, id)...)
 			p := newPrinter(env)
 			for _, f := range findings {
-				if err := p.printf("%s: %s\n", p.in(severityStyles[f.Severity], severityWords[f.Severity]), f); err != nil {
+				if err := printFinding(p, f); err != nil {
 					return err
 				}
 			}

@@ -62,7 +62,7 @@ func (f *backupFlags) addIdentity(cmd *cobra.Command) {
 // settings returns the backup block of drover.conf.
 func (f *backupFlags) settings(ctx context.Context) (backup.Config, error) {
 	f.loadAgentState(ctx)
-	c, err := daemon.Settings[backup.Config](backup.Kind(), cmp.Or(f.file, defaultAgentConfig), syntax.Options{ID: f.id}, f.env.warnOfConfig)
+	c, err := daemon.Settings[backup.Config](backup.Kind(), cmp.Or(f.file, defaultAgentConfig), syntax.Options{ID: f.id}, warnTo(f.env))
 	if err != nil {
 		return c, &exitError{2, err}
 	}

@@ -9,6 +9,11 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
+// backupKind returns the agent's backup part, which knows the agent's synced trees and its database.
+func backupKind() daemon.Kind {
+	return backup.KindWith(agentTrees, agentAdminPort)
+}
+
 // agentTrees returns the folders that this agent's file sync manages, for the agent's backup part. While file sync is
 // starting or has failed, its status lists no folders. agentTrees then takes them from the configuration, and reports their
 // sync as stopped.

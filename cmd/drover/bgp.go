@@ -108,12 +108,12 @@ func printBGP(out *screen, b *status.BGP) error {
 		}
 		out.gap()
 	}
-	out.bgp(time.Now(), b, len(b.Routes))
+	showBGP(out, time.Now(), b, len(b.Routes))
 	return out.err
 }
 
-// bgp prints the sessions, and the routes if there are no more than most.
-func (out *screen) bgp(now time.Time, b *status.BGP, most int) {
+// showBGP prints the sessions, and the routes if there are no more than most.
+func showBGP(out *screen, now time.Time, b *status.BGP, most int) {
 	state := func(good bool, yes, no string) cell {
 		if good {
 			return cell{text: yes, style: green}

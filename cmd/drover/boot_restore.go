@@ -16,9 +16,10 @@ import (
 
 // restoreMachine restores the real server setup, data path and VIPs that `drover save --boot` has saved. The VIPs come last,
 // so that no client arrives before its service exists.
-func restoreMachine(cmd *cobra.Command, env *environment, boot bool, saved *rules.Saved) error {
+func restoreMachine(cmd *cobra.Command, env *environment, runLine Runner, boot bool, saved *rules.Saved) error {
 	if boot {
-		return errors.Join(bootRealServer(env, saved.Boot.RealServer), bootDirector(cmd, env, saved))
+		err := runLine(env, lineAtBoot(saved.Boot.RealServer))
+		return errors.Join(err, bootDirector(cmd, env, saved))
 	}
 
 	if err := runLine(env, saved.Boot.RealServer); err != nil {
@@ -39,11 +40,12 @@ func restoreMachine(cmd *cobra.Command, env *environment, boot bool, saved *rule
 	return saved.Boot.AddVIPs()
 }
 
-func bootRealServer(env *environment, line []string) error {
+// lineAtBoot returns the command that `drover restore --boot` runs for a saved line "realserver up".
+func lineAtBoot(line []string) []string {
 	if isRealServer() {
-		line = withoutHook(line) // an upgrade comes here too, and must reset no link
+		return withoutHook(line) // an upgrade comes here too, and must reset no link
 	}
-	return runLine(env, line)
+	return line
 }
 
 // bootDirector restores the data path, the rules and the VIPs. An interface or a VIP that fails holds up nothing else.
@@ -75,16 +77,9 @@ func loadedAlready(env *environment) bool {
 	return true
 }
 
-// runLine runs a drover command in this process. words are its arguments, from one line of a file that `drover save --boot`
-// wrote. It does nothing if words is nil.
-func runLine(env *environment, words []string) error {
-	if words == nil {
-		return nil
-	}
-	root := newRootCommand(env)
-	root.SetArgs(words)
-	return root.Execute()
-}
+// A Runner runs a drover command in this process. words are its arguments, from one line of a file that
+// `drover save --boot` wrote. It does nothing if words is nil.
+type Runner func(env *environment, words []string) error
 
 // isRealServer reports whether `drover realserver up` has run since the boot.
 func isRealServer() bool {

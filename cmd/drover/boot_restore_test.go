@@ -27,7 +27,7 @@ func bootedHost(t *testing.T, interfaces ...string) (restore func(text string) (
 	}
 
 	return func(text string) (int, string) {
-		path := filepath.Join(t.TempDir(), directorSaved)
+		path := filepath.Join(t.TempDir(), "director.saved")
 		must.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		status, _, stderr := runDrover("restore", "--boot", path)
 		return status, stderr

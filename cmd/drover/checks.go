@@ -34,10 +34,10 @@ func newChecksCommand(env *environment) *cobra.Command {
 				return writeJSON(env.stdout, s.VirtualServers)
 			}
 			out := newScreen(env, cmd, wide)
-			if out.checks(s); out.err != nil || why == "" {
+			if showChecks(out, s); out.err != nil || why == "" {
 				return out.err
 			}
-			return out.serverEvents(cmd.Context(), s)
+			return showServerEvents(cmd.Context(), out, s)
 		},
 	}
 	cmd.Flags().StringVar(&why, "why", "", "only this real server (RIP or RIP:PORT), with its events")
@@ -65,8 +65,8 @@ func filterByServer(s *status.Snapshot, server string) (found int) {
 	return found
 }
 
-// checks prints the health checks under their virtual server. A wide screen has the virtual server as a column instead.
-func (out *screen) checks(s *status.Snapshot) {
+// showChecks prints the health checks under their virtual server. A wide screen has the virtual server as a column instead.
+func showChecks(out *screen, s *status.Snapshot) {
 	heading := header("VIRTUAL SERVER", "SERVER", "CHECK", "STATE", "#TOOK", "LAST", "")
 	all := [][]cell{heading}
 	for i := range s.VirtualServers {
@@ -118,8 +118,8 @@ func checkRow(now time.Time, virtual string, server *status.ServerStatus, c *sta
 	return []cell{{text: virtual}, {text: server.Name}, {text: name}, state, {text: took, right: true}, {text: last}, reason}
 }
 
-// serverEvents prints the last 20 events of the real servers in the snapshot.
-func (out *screen) serverEvents(ctx context.Context, s *status.Snapshot) error {
+// showServerEvents prints the last 20 events of the real servers in the snapshot.
+func showServerEvents(ctx context.Context, out *screen, s *status.Snapshot) error {
 	events, err := allEvents(ctx)
 	if err != nil {
 		return err

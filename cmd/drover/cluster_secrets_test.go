@@ -16,7 +16,7 @@ func TestDrawSecretsFailsIfOneDiffers(t *testing.T) {
 	}
 	states = append(states, secrets.State{Path: "/etc/drover/director.key", Status: secrets.Differs, Err: errors.New("move it away")})
 	err := drawSecrets(&printer{w: &out}, states)
-	if exit, ok := errors.AsType[*exitError](err); !ok || exit.status != 1 || !strings.Contains(out.String(), "move it away") {
+	if failure, ok := errors.AsType[*exitError](err); !ok || failure.status != 1 || !strings.Contains(out.String(), "move it away") {
 		t.Errorf("got %v and:\n%s", err, &out)
 	}
 }

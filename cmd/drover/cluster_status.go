@@ -52,7 +52,7 @@ func drawCluster(p *printer, c *status.Cluster, now time.Time) error {
 		rows = append(rows, clusterRow(c, m))
 	}
 	for _, column := range []int{2, 1} { // long names take the place of the address, and then of the ID
-		if widthOf(rows) > helpWidth {
+		if widthOf(rows) > screenWidth {
 			for i := range rows {
 				rows[i] = slices.Delete(rows[i], column, column+1)
 			}

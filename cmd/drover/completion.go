@@ -27,7 +27,7 @@ var valueSources = map[string]valueSource{
 	"slowstart SERVER": serversOfService,
 	"tune NAME":        tuneNames,
 	"lab NODE":         labNodes,
-	"lab MISTAKE":      mistakeNames,
+	"lab MISTAKE":      labMistakes,
 	"lab --name":       labNames,
 	"lab --layout":     labLayouts,
 }

@@ -143,3 +143,5 @@ func labLayouts(cmd *cobra.Command, _ []string) (names []string) {
 	}
 	return names
 }
+
+func labMistakes(*cobra.Command, []string) []string { return mistakeNames() }

@@ -94,6 +94,11 @@ var severityWords = map[syntax.Severity]string{syntax.Note: "note", syntax.Warni
 
 var severityStyles = map[syntax.Severity]style{syntax.Note: faint, syntax.Warning: yellow, syntax.Error: red}
 
+// printFinding prints a finding on one line, after its severity.
+func printFinding(p *printer, f syntax.Finding) error {
+	return p.printf("%s: %s\n", p.in(severityStyles[f.Severity], severityWords[f.Severity]), f)
+}
+
 func checkConfig(ctx context.Context, env *environment, o *checkOptions) error {
 	c, findings, err := parts.Load(o.file, config.Options{ID: o.id, Namespace: o.namespace, HasInterface: config.HostInterfaces(), CheckProxy: proxyconf.Check})
 	if err != nil {
@@ -131,7 +136,7 @@ func drawFindings(p *printer, c *config.Config, findings []syntax.Finding) error
 		counts[f.Severity]++
 	}
 	for _, f := range syntax.Shown(findings) {
-		if err := p.printf("%s: %s\n", p.in(severityStyles[f.Severity], severityWords[f.Severity]), f); err != nil {
+		if err := printFinding(p, f); err != nil {
 			return err
 		}
 	}
@@ -184,7 +189,7 @@ func loadToShow(env *environment, file, id string) (*config.Config, error) {
 	}
 	for _, f := range syntax.Shown(findings) {
 		if f.Severity > syntax.Note {
-			fmt.Fprintf(env.stderr, "%s: %s\n", severityWords[f.Severity], f)
+			_ = printFinding(&printer{w: env.stderr}, f) // a warning must not stop the command
 		}
 	}
 	return c, nil

@@ -19,7 +19,7 @@ import (
 // newConsoleCommand returns `drover console`, the web console for watching and managing the cluster.
 func newConsoleCommand(env *environment) *cobra.Command {
 	var o console.Options
-	var logging directorFlags
+	var logging logOptions
 	var listen string
 	cmd := &cobra.Command{
 		Use:   "console",
@@ -36,7 +36,7 @@ It uses a self-signed certificate until the files of --cert and --key exist,
 and picks up new files without a restart.`,
 		Args: noSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			logger, closeLog := openLog(env, &logging)
+			logger, closeLog := openLog(env, logging)
 			defer closeLog()
 			o.Log = logger
 			return runConsole(cmd.Context(), env, o, listen)

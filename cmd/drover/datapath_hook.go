@@ -48,8 +48,8 @@ func printLoaded(p *printer, loaded *datapath.Loaded) error {
 		verb = "was already attached to"
 	}
 
-	summary := fmt.Sprintf("The data path %s %s.", verb, orNone(admin.InterfaceNames(loaded.Interfaces)))
-	if p.terminal && columnsOf(summary) > helpWidth { // the lines below name them
+	summary := fmt.Sprintf("The data path %s %s.", verb, cmp.Or(admin.InterfaceNames(loaded.Interfaces), "none"))
+	if p.terminal && columnsOf(summary) > screenWidth { // the lines below name them
 		summary = fmt.Sprintf("The data path %s %s.", verb, plural(len(loaded.Interfaces), "interface"))
 	}
 

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"io"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -47,20 +49,17 @@ ip address add 192.0.2.100/32 dev "c'd'"
 	check(t, stderr, 0, status)
 	wantHooks(t, hooks, 0)
 
-	text, err := directorForBoot(t.Context(), &environment{getenv: func(string) string { return "" }})
-	must.NoError(t, err)
+	text, _ := savedForBoot(t)
 	runDrover("datapath", "unload")
 	must.NoError(t, netlink.LinkDel(links.Device(t, "a,b")))
 
-	status, stderr = restore(string(text))
+	status, stderr = restore(text)
 	check(t, stderr, 0, status)
 	wantTexts(t, stderr, `interface "a,b" does not exist`)
 	wantHooks(t, strings.Replace(hooks, "a,b:tc ", "", 1), 1)
 
-	var warnings strings.Builder
-	_, err = directorForBoot(t.Context(), &environment{stderr: &warnings, getenv: func(string) string { return "" }})
-	must.NoError(t, err)
-	wantTexts(t, warnings.String(), "a,b is missing, so it is not saved")
+	_, warnings := savedForBoot(t)
+	wantTexts(t, warnings, "a,b is missing, so it is not saved")
 }
 
 func TestRealserverLineWithOddNames(t *testing.T) {
@@ -86,4 +85,20 @@ func TestDamagedCardNotes(t *testing.T) {
 		check(t, row.command, 0, status)
 		wantTexts(t, stderr, "warning: "+path+" is damaged")
 	}
+}
+
+// savedForBoot runs `drover save --boot`, and returns the director's file and the warnings.
+func savedForBoot(t *testing.T) (text, warnings string) {
+	t.Helper()
+
+	folder := t.TempDir()
+	variables := map[string]string{"CONFIGURATION_DIRECTORY": folder}
+
+	var stderr strings.Builder
+	env := &environment{stdout: io.Discard, stderr: &stderr, getenv: func(name string) string { return variables[name] }}
+	if status := run(env, []string{"drover", "save", "--boot"}); status != 0 {
+		t.Fatalf("exit status %d: %s", status, &stderr)
+	}
+
+	return string(must.Get(os.ReadFile(filepath.Join(folder, "director.saved")))), stderr.String()
 }

@@ -15,10 +15,10 @@ func printStatus(p *printer, s *datapath.Status) error {
 		title string
 		rows  [][]cell
 	}{
-		{"Interfaces", p.foldOnTerminal(interfaceRows(s.Interfaces))},
+		{"Interfaces", foldOnTerminal(p, interfaceRows(s.Interfaces))},
 		{"Programs", programRows(s.Programs)},
 		{"Maps", mapRows(s.Maps)},
-		{"Packets", p.foldOnTerminal(counterRows(s.Counters))},
+		{"Packets", foldOnTerminal(p, counterRows(s.Counters))},
 	}
 	if err := errors.Join(printDatapathVerdict(p, s), p.table(foldLastCells(append(summaryRows(s), noteRows(s)...)))); err != nil {
 		return err
@@ -35,7 +35,7 @@ func printStatus(p *printer, s *datapath.Status) error {
 }
 
 // foldOnTerminal is foldLastCells for a table that scripts read row by row.
-func (p *printer) foldOnTerminal(rows [][]cell) [][]cell {
+func foldOnTerminal(p *printer, rows [][]cell) [][]cell {
 	if !p.terminal {
 		return rows
 	}

@@ -296,7 +296,7 @@ func TestLongLinesOfInterfaces(t *testing.T) {
 	}
 
 	for line := range strings.SplitSeq(output(true), "\n") {
-		if len(line) > helpWidth {
+		if len(line) > screenWidth {
 			t.Errorf("too wide: %s", line)
 		}
 	}

@@ -79,10 +79,10 @@ func printShortStatus(p *printer, s *datapath.Status) error {
 	return errors.Join(err, p.printf("\n%s\n", p.in(faint, "--all also shows programs, maps, and counters at zero.")))
 }
 
-// foldLastCells makes a table fit helpWidth: a long last cell continues in rows of its own.
+// foldLastCells makes a table fit screenWidth: a long last cell continues in rows of its own.
 func foldLastCells(rows [][]cell) (folded [][]cell) {
 	last := len(rows[0]) - 1
-	room := helpWidth - 2
+	room := screenWidth - 2
 	for column := range last {
 		width := 0
 		for _, row := range rows {

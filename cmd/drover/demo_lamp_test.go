@@ -49,8 +49,8 @@ func TestLAMPWrongFlags(t *testing.T) {
 		cmd := newLabUp(&environment{stdout: io.Discard})
 		cmd.SilenceErrors, cmd.SilenceUsage = true, true
 		cmd.SetArgs(strings.Fields(args))
-		var exit *exitError
-		if err := cmd.Execute(); !errors.As(err, &exit) || exit.status != 2 || !strings.Contains(err.Error(), want) {
+		var failure *exitError
+		if err := cmd.Execute(); !errors.As(err, &failure) || failure.status != 2 || !strings.Contains(err.Error(), want) {
 			t.Errorf("lab up %s: got %v, want status 2 and %q", args, err, want)
 		}
 	}

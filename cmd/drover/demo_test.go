@@ -91,7 +91,10 @@ func TestDemo(t *testing.T) {
 			if err := cmd.Wait(); err != nil {
 				t.Errorf("demo: %v: %s", err, stderr)
 			}
-			var report demoReport
+			var report struct {
+				OK    bool          `json:"ok"`
+				Modes []demo.Result `json:"modes"`
+			}
 			if err := json.Unmarshal(stdout.Bytes(), &report); err != nil {
 				t.Fatalf("%v in %q", err, &stdout)
 			}

@@ -102,7 +102,7 @@ func runDirector(ctx context.Context, env *environment, f *directorFlags) error 
 	if f.test {
 		return checkConfig(ctx, env, &checkOptions{file: f.file, id: f.id, namespace: f.namespace, host: f.host, vrrpOnly: f.vrrpOnly, checkOnly: f.checkOnly, dataPath: f.dataPath.Kind})
 	}
-	logger, closeLog := openLog(env, f)
+	logger, closeLog := openLog(env, logOptions{console: f.console, detail: f.detail})
 	defer closeLog()
 	loader := &configfile.Loader{File: f.file, ID: f.id, VRRPOnly: f.vrrpOnly, CheckOnly: f.checkOnly, Notes: f.detail, Log: logger}
 	loader.CheckProxy, loader.Namespace = proxyconf.Check, f.namespace

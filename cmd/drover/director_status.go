@@ -83,12 +83,12 @@ func (m machineStatus) show(env *environment, out *screen, asJSON bool) error {
 	case asJSON:
 		return writeJSON(env.stdout, m.snapshot)
 	}
-	out.status(m.snapshot)
+	showStatus(out, m.snapshot)
 	return out.err
 }
 
-func (out *screen) status(s *status.Snapshot) {
-	out.verdict(s)
+func showStatus(out *screen, s *status.Snapshot) {
+	showVerdict(out, s)
 	out.gap()
 	name := "Director"
 	if s.Router != "" {
@@ -109,24 +109,24 @@ func (out *screen) status(s *status.Snapshot) {
 	if s.BGP != nil {
 		const mostRoutes = 10
 		out.gap()
-		out.bgp(s.At, s.BGP, mostRoutes)
+		showBGP(out, s.At, s.BGP, mostRoutes)
 	}
 	if len(s.BFD) > 0 {
 		out.gap()
 		out.table(neighbourRows(s.At, s.BFD), 2)
 	}
-	out.peers(s)
+	showPeers(out, s)
 	for i := range s.VirtualServers {
-		out.pool(s, &s.VirtualServers[i])
+		showPool(out, s, &s.VirtualServers[i])
 	}
-	out.registries(s.Discoveries)
-	out.zone(s)
-	out.machines(s)
+	showRegistries(out, s.Discoveries)
+	showZone(out, s)
+	showMachines(out, s)
 }
 
 var verdictStyles = map[status.Level]style{status.Critical: red, status.Warning: yellow}
 
-func (out *screen) verdict(s *status.Snapshot) {
+func showVerdict(out *screen, s *status.Snapshot) {
 	const mostShown = 10
 	v := s.Verdict
 	if v.Level == "" { // the director is of an earlier version
@@ -148,15 +148,15 @@ func (out *screen) verdict(s *status.Snapshot) {
 	}
 	for _, p := range v.Problems {
 		out.line(cell{text: verdict.Sentence(s.At, &p), style: verdictStyles[p.Level]})
-		out.effects(effects[p.What])
+		showEffects(out, effects[p.What])
 	}
 	if v.More > 0 {
 		out.line(cell{text: fmt.Sprintf("And %d more; --wide shows up to 100.", v.More)})
 	}
 }
 
-// effects prints what follows from a problem, below it.
-func (out *screen) effects(list []string) {
+// showEffects prints what follows from a problem, below it.
+func showEffects(out *screen, list []string) {
 	const mostShown = 4
 	list = slices.Compact(list)
 	if more := len(list) - mostShown; more > 1 && !out.wide {

@@ -127,3 +127,8 @@ func wantsNagios(args []string) bool {
 		return name == "--nagios" && (on || err != nil)
 	})
 }
+
+// printNagiosUnknown prints an error as a plugin's line with the state UNKNOWN, and returns the exit status.
+func printNagiosUnknown(w io.Writer, err error) int {
+	return printNagios(w, nagiosUnknown, err.Error())
+}

@@ -88,7 +88,12 @@ func TestWrongUsageIsUnknownToNagios(t *testing.T) {
 }
 
 func TestSilentDirectorFailsTheCheck(t *testing.T) {
-	fakeDirector(t, &status.Verdict{Level: status.OK})
+	t.Chdir(t.TempDir())
+	t.Setenv("DROVER_RUN", ".") // short, for the socket
+	silent, err := net.Listen("unix", must.Get(director.RunFile(".sock")))
+	must.NoError(t, err)
+	defer silent.Close()
+
 	ctx, cancel := context.WithDeadline(t.Context(), time.Time{})
 	defer cancel()
 	if m := askMachine(ctx); m.check() == nil || !strings.Contains(m.err.Error(), "not answered within 9s") {
@@ -127,6 +132,11 @@ func TestSecondLineSaysNoClientWasSeen(t *testing.T) {
 		if _, got, _ := runDrover("status"); !strings.HasPrefix(got, "Well.\n"+second+"\nDirector") {
 			t.Errorf("%s: the status is:\n%s", clients, got)
 		}
+	}
+}
+
+func TestSummarySaysNoClientWasSeen(t *testing.T) {
+	for clients, second := range map[status.Clients]string{status.ClientsNone: status.ClientsNone.Note(false) + "\n", status.ClientsSeen: ""} {
 		var out strings.Builder
 		(&doctorPage{p: &printer{w: &out}}).summary(&examine.Report{Level: status.OK, Clients: clients}, false)
 		if out.String() != "Nothing is wrong.\n"+second {

@@ -24,8 +24,8 @@ func newDNSCommand(env *environment) *cobra.Command {
 			out.line(cell{text: "The configuration has no dns_zone that can be used"})
 			return out.err
 		}
-		out.zone(s)
-		out.zoneNames(s.Zone)
+		showZone(out, s)
+		showZoneNames(out, s.Zone)
 		return out.err
 	})
 }
@@ -38,8 +38,8 @@ var (
 	}
 )
 
-// zone prints a zone's addresses and sites, if there is one.
-func (out *screen) zone(s *status.Snapshot) {
+// showZone prints a zone's addresses and sites, if there is one.
+func showZone(out *screen, s *status.Snapshot) {
 	z := s.Zone
 	if z == nil {
 		return
@@ -57,7 +57,7 @@ func (out *screen) zone(s *status.Snapshot) {
 			note = cell{text: "failed: " + l.Error, style: red}
 		}
 		out.put(cell{text: "listen " + l.Address.String()}, 2, 4)
-		out.put(note, out.column+2, 4)
+		out.putNext(note, 4)
 		out.endLine()
 	}
 	rows := [][]cell{header("SITE", "STATE", "SINCE", "ADDRESSES", "")}
@@ -74,7 +74,7 @@ func (out *screen) zone(s *status.Snapshot) {
 	out.table(rows, 2)
 }
 
-func (out *screen) zoneNames(z *status.Zone) {
+func showZoneNames(out *screen, z *status.Zone) {
 	if len(z.Names) == 0 {
 		return
 	}

@@ -11,8 +11,13 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// helpWidth is the number of columns that help fits into.
-const helpWidth = 80
+// installHelp sets up the help and the suggestions of root, which must have all its commands.
+func installHelp(root *cobra.Command) {
+	groupCommands(root)
+	wrapHelp(root)
+	suggestCommands(root)
+	shortenHelp(root)
+}
 
 // shortenHelp limits the help of root to the everyday commands, and adds `drover help all` for the whole list.
 func shortenHelp(root *cobra.Command) {
@@ -45,7 +50,7 @@ func shortenHelp(root *cobra.Command) {
 	}
 }
 
-// wrapHelp makes the help of root and all its commands fit helpWidth. It avoids a custom cobra template, because using
+// wrapHelp makes the help of root and all its commands fit screenWidth. It avoids a custom cobra template, because using
 // text/template stops the linker from dropping unused methods.
 func wrapHelp(root *cobra.Command) {
 	help := root.HelpFunc()
@@ -57,7 +62,7 @@ func wrapHelp(root *cobra.Command) {
 		cmd.SetOut(out)
 		wrapped := text.String()
 		for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
-			long, short := flags.FlagUsages(), flags.FlagUsagesWrapped(helpWidth)
+			long, short := flags.FlagUsages(), flags.FlagUsagesWrapped(screenWidth)
 			wrapped = strings.Replace(wrapped, strings.TrimRight(long, "\n"), strings.TrimRight(short, "\n"), 1)
 		}
 		for line := range strings.Lines(wrapped) {
@@ -66,17 +71,17 @@ func wrapHelp(root *cobra.Command) {
 	})
 }
 
-// wrapHelpLine wraps a line of help to helpWidth. A row of a two-column list continues in its second column. A drover
+// wrapHelpLine wraps a line of help to screenWidth. A row of a two-column list continues in its second column. A drover
 // command continues after a backslash, so that a shell still accepts it.
 func wrapHelpLine(line string) string {
-	if utf8.RuneCountInString(line) <= helpWidth {
+	if utf8.RuneCountInString(line) <= screenWidth {
 		return line
 	}
 	if rest, ok := strings.CutPrefix(line, "  drover "); ok {
-		return "  drover " + strings.Join(wrapWords(rest, helpWidth-len(`  drover  \`)), " \\\n    ")
+		return "  drover " + strings.Join(wrapWords(rest, screenWidth-len(`  drover  \`)), " \\\n    ")
 	}
 	head := regexp.MustCompile(`^ +\S+  +|^\s*`).FindString(line)
-	return head + strings.Join(wrapWords(line[len(head):], helpWidth-len(head)), "\n"+strings.Repeat(" ", len(head)))
+	return head + strings.Join(wrapWords(line[len(head):], screenWidth-len(head)), "\n"+strings.Repeat(" ", len(head)))
 }
 
 // wrapWords breaks a text between words into at least one line.

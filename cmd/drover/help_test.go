@@ -22,8 +22,8 @@ func TestHelpFitsTerminal(t *testing.T) {
 			t.Errorf("%s: no usage in the help:\n%s", cmd.CommandPath(), out.String())
 		}
 		for line := range strings.Lines(out.String()) {
-			if n := utf8.RuneCountInString(strings.TrimSuffix(line, "\n")); n > helpWidth {
-				t.Errorf("%s: a line of the help has %d columns, want at most %d: %s", cmd.CommandPath(), n, helpWidth, line)
+			if n := utf8.RuneCountInString(strings.TrimSuffix(line, "\n")); n > screenWidth {
+				t.Errorf("%s: a line of the help has %d columns, want at most %d: %s", cmd.CommandPath(), n, screenWidth, line)
 			}
 		}
 		for _, c := range cmd.Commands() {

@@ -24,14 +24,14 @@ func runKeepalived(env *environment, args []string) int {
 	flags := pflag.NewFlagSet("keepalived", pflag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	flags.AddFlagSet(newDirectorCommand(env).Flags())
-	version, function := flags.BoolP("version", "v", false, ""), flags.String("signum", "", "")
+	wantsVersion, function := flags.BoolP("version", "v", false, ""), flags.String("signum", "", "")
 	err := flags.Parse(args)
 	switch {
 	case len(args) > 0 && args[0] == "director":
 		return run(env, slices.Concat([]string{"drover"}, args))
 	case err != nil:
 		fmt.Fprintf(env.stderr, "keepalived: %v\n", err)
-	case *version:
+	case *wantsVersion:
 		fmt.Fprintf(env.stderr, keepalivedVersion, programVersion())
 		return 0
 	case flags.Changed("signum"):

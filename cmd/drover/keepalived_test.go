@@ -14,13 +14,13 @@ import (
 func TestKeepalivedName(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, []byte("global_defs {\n router_id lvs1\n}\n"), 0o644))
-	const version, refusal = "Keepalived v2.2.7 compatible: this is Drover " + release, "this is Drover, which answers only"
+	const banner, refusal = "Keepalived v2.2.7 compatible: this is Drover " + release, "this is Drover, which answers only"
 	for _, row := range []struct {
 		args           string
 		status         int
 		stdout, stderr string // a part of each
 	}{
-		{"-v", 0, "", version},
+		{"-v", 0, "", banner},
 		{"--version", 0, "", "--enable-json"},
 		{"--signum=STOP", 0, "15\n", ""},
 		{"--signum=RELOAD", 0, "1\n", ""},

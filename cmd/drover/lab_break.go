@@ -52,7 +52,7 @@ mend" undoes it. Without an argument, list the mistakes and the labs they need.`
 	return withJSONFlag(cmd, &asJSON)
 }
 
-func mistakeNames(*cobra.Command, []string) (names []string) {
+func mistakeNames() (names []string) {
 	for _, m := range mistake.All() {
 		names = append(names, m.Name)
 	}
@@ -60,7 +60,7 @@ func mistakeNames(*cobra.Command, []string) (names []string) {
 }
 
 func unknownMistake(word string) error {
-	if near := nearestName(word, mistakeNames(nil, nil)); near != "" {
+	if near := nearestName(word, mistakeNames()); near != "" {
 		return usageError("unknown mistake %q (did you mean %s?)", word, near)
 	}
 	return usageError("unknown mistake %q: drover lab break lists them", word)

@@ -27,8 +27,7 @@ func showLoadProgress(line *progressLine, o *load.Options, p load.Progress) {
 
 // showLoadStep prints a line for a finished step of a search.
 func showLoadStep(line *progressLine, s limit.Step) {
-	line.written = time.Now()
-	fmt.Fprintf(line.w, "%s a second: %s\n", countText(uint64(s.Rate)), cmp.Or(s.Missed, "held, p99 "+load.LatencyText(s.Latency.P99)))
+	line.printf("%s a second: %s\n", countText(uint64(s.Rate)), cmp.Or(s.Missed, "held, p99 "+load.LatencyText(s.Latency.P99)))
 }
 
 // printLoadReport prints the verdict last, where the eye is when the test ends.
@@ -43,8 +42,7 @@ func printLoadReport(p *printer, r *report.Report) error {
 		} else {
 			line = strings.NewReplacer("o", p.in(green, "o"), "x", p.in(red, "x")).Replace(line)
 		}
-		out.current = line
-		out.endLine()
+		out.raw(line)
 	}
 	for _, t := range r.Tables() {
 		out.gap()

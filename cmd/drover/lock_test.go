@@ -45,8 +45,8 @@ func TestLockArguments(t *testing.T) {
 func TestLockRefusals(t *testing.T) {
 	f := lockFlags{conflict: 9}
 	for err, want := range map[error]int{lock.ErrBusy: 9, lock.ErrNoAgent: 66, fs.ErrPermission: 66, lock.ErrLimit: 75, errors.New("etcd is full"): 75} {
-		if exit, _ := errors.AsType[*exitError](f.refused(err, "job")); exit.status != want {
-			t.Errorf("%v: got status %d, want %d", err, exit.status, want)
+		if failure, _ := errors.AsType[*exitError](f.refused(err, "job")); failure.status != want {
+			t.Errorf("%v: got status %d, want %d", err, failure.status, want)
 		}
 	}
 }

@@ -15,9 +15,15 @@ import (
 // logFlushTimeout is how long a stopping daemon waits for the reader of its log.
 const logFlushTimeout = 2 * time.Second
 
+// logOptions holds a daemon's flags for its log.
+type logOptions struct {
+	console bool // log text, even if stderr is not a terminal
+	detail  bool // log at the level Debug
+}
+
 // openLog returns a daemon's logger: text on a terminal or with -l, and JSON otherwise. A reader that stalls or goes away
 // neither blocks nor ends the daemon. Until closeLog is called, env.stderr goes through the same queue.
-func openLog(env *environment, f *directorFlags) (logger *slog.Logger, closeLog func()) {
+func openLog(env *environment, f logOptions) (logger *slog.Logger, closeLog func()) {
 	// Go exits on SIGPIPE from stdout or stderr, and on the SIGHUP of a closed terminal. We catch these signals rather than
 	// ignore them, because scripts would inherit an ignored signal.
 	signal.Notify(make(chan os.Signal, 1), unix.SIGPIPE, unix.SIGHUP)
@@ -40,7 +46,7 @@ func openLog(env *environment, f *directorFlags) (logger *slog.Logger, closeLog 
 	}
 }
 
-func logFormat(env *environment, f *directorFlags, terminal bool) func(io.Writer) slog.Handler {
+func logFormat(env *environment, f logOptions, terminal bool) func(io.Writer) slog.Handler {
 	level := slog.LevelInfo
 	if f.detail {
 		level = slog.LevelDebug

@@ -67,7 +67,7 @@ func TestJournalLevels(t *testing.T) {
 			want, variables["JOURNAL_STREAM"] = regexp.MustCompile(`<\d>`).ReplaceAllString(marked, ""), "8:1"
 		}
 		env := &environment{stderr: file, getenv: func(name string) string { return variables[name] }}
-		logger, closeLog := openLog(env, &directorFlags{console: true, detail: true})
+		logger, closeLog := openLog(env, logOptions{console: true, detail: true})
 		logger.Debug("a")
 		logger.Info("b")
 		logger.With("part", "files").Warn("c")
@@ -86,7 +86,7 @@ func TestJournalLevels(t *testing.T) {
 func TestLogReaderGone(t *testing.T) {
 	t.Parallel()
 	if os.Getenv("DROVER_TEST_DAEMON") != "" {
-		logger, closeLog := openLog(systemEnv(), &directorFlags{})
+		logger, closeLog := openLog(systemEnv(), logOptions{})
 		logger.Info("nobody reads this")
 		_ = syscall.Kill(os.Getpid(), syscall.SIGHUP)
 		closeLog()

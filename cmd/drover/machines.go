@@ -37,8 +37,8 @@ this director. To set that up, begin with "drover machines key".`,
 				return writeJSON(env.stdout, map[string]any{"machines": append([]status.Machine{}, s.Machines...), "directors": append([]status.Peer{}, s.Peers...)})
 			}
 			out := &screen{p: newPrinter(env)}
-			out.peers(s)
-			if out.machines(s); !out.begun {
+			showPeers(out, s)
+			if showMachines(out, s); !out.begun {
 				out.line(cell{text: `This director asks no other machine. To set that up, run "drover machines key".`})
 			}
 			return out.err
@@ -100,7 +100,7 @@ func contactCells(now time.Time, c status.Contact) (state cell, figures style, n
 	return cell{text: string(c.State), style: yellow}, faint, note
 }
 
-func (out *screen) peers(s *status.Snapshot) {
+func showPeers(out *screen, s *status.Snapshot) {
 	if len(s.Peers) == 0 {
 		return
 	}
@@ -117,7 +117,7 @@ func (out *screen) peers(s *status.Snapshot) {
 	out.table(rows, 2)
 }
 
-func (out *screen) machines(s *status.Snapshot) {
+func showMachines(out *screen, s *status.Snapshot) {
 	if len(s.Machines) == 0 {
 		return
 	}

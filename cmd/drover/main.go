@@ -71,11 +71,11 @@ func run(env *environment, args []string) int {
 		return 0
 	}
 	status := 1
-	if exit, ok := errors.AsType[*exitError](err); ok {
-		status, err = exit.status, exit.err
+	if e, ok := errors.AsType[*exitError](err); ok {
+		status, err = e.status, e.err
 	}
 	if err != nil && cmd.CommandPath() == "drover status" && wantsNagios(args) {
-		return printNagios(env.stdout, nagiosUnknown, withAdvice(cmd, err, os.Geteuid() == 0).Error())
+		return printNagiosUnknown(env.stdout, withAdvice(cmd, err, os.Geteuid() == 0))
 	}
 	if err != nil {
 		fmt.Fprintf(env.stderr, "drover: %s\n", input.ClipLines(withAdvice(cmd, err, os.Geteuid() == 0).Error()))
@@ -96,10 +96,17 @@ func newRootCommand(env *environment) *cobra.Command {
 	root.SetOut(env.stdout)
 	root.SetErr(env.stderr)
 	root.AddCommand(commands(env)...)
-	groupCommands(root)
-	wrapHelp(root)
-	suggestCommands(root)
-	shortenHelp(root)
+	installHelp(root)
 	completeValues(root)
 	return root
+}
+
+// runLine implements datapathcmd.Runner.
+func runLine(env *environment, words []string) error {
+	if words == nil {
+		return nil
+	}
+	root := newRootCommand(env)
+	root.SetArgs(words)
+	return root.Execute()
 }

@@ -53,7 +53,7 @@ root on one of them. They need no agent. If one is interrupted, run it again.
 // run returns a cobra RunE that reads the configuration and runs job. Ctrl-C cancels the job.
 func (m *mariadbCommands) run(job func(context.Context, *progress.Meter) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, _ []string) (err error) {
-		if m.config, err = daemon.Settings[mariadb.Config](mariadb.Kind(), m.file, syntax.Options{ID: m.id}, m.env.warnOfConfig); err != nil {
+		if m.config, err = daemon.Settings[mariadb.Config](mariadb.Kind(), m.file, syntax.Options{ID: m.id}, warnTo(m.env)); err != nil {
 			return &exitError{2, err}
 		}
 		ctx, stop := signal.NotifyContext(cmd.Context(), unix.SIGINT, unix.SIGTERM)

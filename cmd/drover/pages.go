@@ -13,7 +13,7 @@ import (
 
 // newPagesCommand returns `drover pages`, which generates man pages and shell completions from the commands, for
 // packaging.
-func newPagesCommand(_ *environment) *cobra.Command {
+func newPagesCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "pages FOLDER",
 		Short:  "Write man pages and shell completions, for a package",

@@ -18,7 +18,7 @@ func (p *printer) paragraph(s style, text, hanging string) error {
 	indent, words := text[:len(text)-len(rest)], strings.Split(rest, " ")
 	lines := []string{indent + words[0]}
 	for _, word := range words[1:] {
-		if last := &lines[len(lines)-1]; columnsOf(*last+word) < helpWidth {
+		if last := &lines[len(lines)-1]; columnsOf(*last+word) < screenWidth {
 			*last += " " + word
 		} else if word != "" {
 			lines = append(lines, indent+hanging+word)

@@ -38,6 +38,12 @@ func (l *progressLine) showText(text string) {
 	}
 }
 
+// printf prints a text that stays. If stderr is not a terminal, the next report waits for logEvery.
+func (l *progressLine) printf(format string, args ...any) {
+	l.written = time.Now()
+	fmt.Fprintf(l.w, format, args...)
+}
+
 // clear erases the progress line. Call it before printing the result.
 func (l *progressLine) clear() {
 	if l.terminal {

@@ -94,7 +94,7 @@ func forEachProxy(change func(context.Context, runningProxy) error) *cobra.Comma
 }
 
 func newProxyReload(env *environment) *cobra.Command {
-	cmd := forEachProxy(func(ctx context.Context, p runningProxy) error { return p.reload(ctx, env) })
+	cmd := forEachProxy(func(ctx context.Context, p runningProxy) error { return reloadProxy(ctx, env, p) })
 	cmd.Use, cmd.Short = "reload", "Tell the proxy to read its configuration again"
 	cmd.Long = `Tell the proxy to read its configuration and its certificates again, and wait
 until they are in force. Connections stay open. If the file has a mistake, or a
@@ -105,7 +105,8 @@ proxy runs.`
 	return cmd
 }
 
-func (p runningProxy) reload(ctx context.Context, env *environment) error {
+// reloadProxy makes a proxy read its configuration again, and prints the result.
+func reloadProxy(ctx context.Context, env *environment, p runningProxy) error {
 	if p.err != nil {
 		return p.err
 	}

@@ -36,7 +36,7 @@ failed, the names that no certificate covers, and the contact with its peers.`,
 						out.gap()
 						out.line(cell{text: "Proxy " + p.Name, style: bold})
 					}
-					out.certificates(p.status.At, p.status.Report)
+					showCertificates(out, p.status.At, p.status.Report)
 				}
 			}
 			return cmp.Or(out.err, err)
@@ -46,7 +46,7 @@ failed, the names that no certificate covers, and the contact with its peers.`,
 	return withNameFlag(withJSONFlag(cmd, &asJSON))
 }
 
-func (out *screen) certificates(now time.Time, r certs.Report) {
+func showCertificates(out *screen, now time.Time, r certs.Report) {
 	rows := [][]cell{header("NAME", "STATE", "#LEFT", "KEY", "FROM", "")}
 	for i := range r.Certificates {
 		rows = append(rows, certificateRows(now, &r.Certificates[i])...)

@@ -81,7 +81,7 @@ func drawProxyFindings(p *printer, file string, c *model.Config, findings []synt
 		counts[f.Severity]++
 	}
 	for _, f := range syntax.Shown(findings) {
-		if err := p.printf("%s: %s\n", p.in(severityStyles[f.Severity], severityWords[f.Severity]), f); err != nil {
+		if err := printFinding(p, f); err != nil {
 			return err
 		}
 	}

@@ -36,7 +36,7 @@ func runProxy(ctx context.Context, env *environment, f *proxyFlags) error {
 	defer signal.Stop(signals)
 	ctx, stop := signal.NotifyContext(ctx, unix.SIGINT, unix.SIGTERM)
 	defer stop()
-	logger, closeLog := openLog(env, &directorFlags{console: f.console, detail: f.detail})
+	logger, closeLog := openLog(env, logOptions{console: f.console, detail: f.detail})
 	defer closeLog()
 
 	o, err := proxyOptions(f, logger)

@@ -13,9 +13,6 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy"
 )
 
-// The functions in this file extend the director's commands to the machine's proxies. Each takes the director's error, and
-// returns it unchanged if there is no proxy.
-
 // overrideInProxies applies an override in each proxy that has the server.
 func overrideInProxies(ctx context.Context, env *environment, r api.OverrideRequest, what string, fromDirector error) error {
 	return alsoInProxies(ctx, fromDirector, func(p runningProxy) error {
@@ -28,6 +25,7 @@ func overrideInProxies(ctx context.Context, env *environment, r api.OverrideRequ
 }
 
 // alsoInProxies makes a change of one server in each proxy. An unknown server is an error only if no process has it.
+// Without a proxy, it returns the director's error unchanged.
 func alsoInProxies(ctx context.Context, fromDirector error, change func(runningProxy) error) error {
 	proxies := runningProxies(ctx)
 	if len(proxies) == 0 {
@@ -59,13 +57,14 @@ func alsoInProxies(ctx context.Context, fromDirector error, change func(runningP
 	return unknown
 }
 
-// reloadProxies reloads each proxy.
+// reloadProxies reloads each proxy of this machine. It takes the error of the director's reload, and returns that error
+// unchanged if there is no proxy.
 func reloadProxies(ctx context.Context, env *environment, err error) error {
 	for _, p := range runningProxies(ctx) {
 		if errors.Is(err, api.ErrNotRunning) {
 			err = nil
 		}
-		err = errors.Join(err, p.reload(ctx, env))
+		err = errors.Join(err, reloadProxy(ctx, env, p))
 	}
 	return err
 }

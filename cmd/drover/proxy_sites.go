@@ -54,7 +54,7 @@ starts the figures anew.`,
 					if shown {
 						out.gap()
 					}
-					out.sites(p.Name, r)
+					showSites(out, p.Name, r)
 					shown = true
 				}
 			}
@@ -99,7 +99,7 @@ func figureCells(texts ...string) (cells []cell) {
 	return cells
 }
 
-func (out *screen) sites(name string, r *traffic.Report) {
+func showSites(out *screen, name string, r *traffic.Report) {
 	out.line(cell{text: fmt.Sprintf("Proxy %s: %s since %s", name, plural(int(r.Requests), "request"), r.Since.Local().Format("2 Jan 15:04"))})
 	out.line(cell{text: ratesText(r.Recent)})
 	rows := [][]cell{header("SITE", "#REQ/S", "#2XX", "#3XX", "#4XX", "#5XX", "#P50", "#P90", "#P99")}
@@ -116,11 +116,11 @@ func (out *screen) sites(name string, r *traffic.Report) {
 	if r.More > 0 {
 		out.line(cell{text: fmt.Sprintf("and %s: use --filter TEXT", plural(r.More, "more site")), style: faint})
 	}
-	out.paths("BUSIEST PATHS", r.Busiest, r.Site == "")
-	out.paths("SLOWEST PATHS", r.Slowest, r.Site == "")
+	showPaths(out, "BUSIEST PATHS", r.Busiest, r.Site == "")
+	showPaths(out, "SLOWEST PATHS", r.Slowest, r.Site == "")
 }
 
-func (out *screen) paths(title string, paths []traffic.PathTraffic, withSite bool) {
+func showPaths(out *screen, title string, paths []traffic.PathTraffic, withSite bool) {
 	if len(paths) == 0 {
 		return
 	}

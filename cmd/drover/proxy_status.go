@@ -39,8 +39,8 @@ func newProxyStatus(env *environment) *cobra.Command {
 				return writeJSON(env.stdout, proxies[0].status)
 			}
 			out := newScreen(env, cmd, wide)
-			out.verdict(withProxies(&status.Snapshot{At: time.Now()}, proxies))
-			out.proxies(proxies)
+			showVerdict(out, withProxies(&status.Snapshot{At: time.Now()}, proxies))
+			showProxies(out, proxies)
 			return out.err
 		},
 	}
@@ -89,9 +89,9 @@ func statusWithProxies(env *environment, out *screen, asJSON bool, s *status.Sna
 	case asJSON:
 		out.err = writeJSON(env.stdout, all)
 	case err == nil:
-		out.status(s)
+		showStatus(out, s)
 	default:
-		out.verdict(s)
+		showVerdict(out, s)
 	}
 	if errors.Is(err, api.ErrNotRunning) {
 		if err = nil; !asJSON {
@@ -99,12 +99,12 @@ func statusWithProxies(env *environment, out *screen, asJSON bool, s *status.Sna
 		}
 	}
 	if !asJSON {
-		out.proxies(proxies)
+		showProxies(out, proxies)
 	}
 	return cmp.Or(out.err, err)
 }
 
-func (out *screen) proxies(proxies []runningProxy) {
+func showProxies(out *screen, proxies []runningProxy) {
 	for _, p := range proxies {
 		if p.err != nil {
 			continue // the verdict names it
@@ -120,13 +120,13 @@ func (out *screen) proxies(proxies []runningProxy) {
 		out.line(cell{text: "Listens on " + strings.Join(listeners, ", ")})
 		out.line(cell{text: ratesText(s.Recent)})
 		for i := range s.Pools {
-			out.proxyPool(s.At, &s.Pools[i])
+			showProxyPool(out, s.At, &s.Pools[i])
 		}
-		out.registries(s.Discoveries)
+		showRegistries(out, s.Discoveries)
 	}
 }
 
-func (out *screen) proxyPool(now time.Time, pool *upstream.PoolStatus) {
+func showProxyPool(out *screen, now time.Time, pool *upstream.PoolStatus) {
 	rows, up := [][]cell{header("SERVER", "STATE", "#WEIGHT", "#ACTIVE", "#REQUESTS", "SINCE", "", "")}, 0
 	for i := range pool.Servers {
 		if rows = append(rows, proxyServerRow(now, &pool.Servers[i])); pool.Servers[i].Alive {

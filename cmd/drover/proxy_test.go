@@ -44,26 +44,7 @@ func TestCommandsActOnProxies(t *testing.T) {
 	file := filepath.Join(folder, "two.conf")
 	text := "drover {\nproxy {\nagent_check 127.0.0.1:17000\n}\npool web {\nreal_server 192.0.2.12 80\n}\nsite * {\npool web\nmethod NOT GET { deny all }\n}\n}\n"
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
-	for _, f := range []*proxyFlags{
-		{name: "one", listen: "127.0.0.1:0", to: []string{"192.0.2.11:80", "192.0.2.12:80"}},
-		{name: "two", file: file, checksOnly: true},
-	} {
-		o, err := proxyOptions(f, slog.New(slog.DiscardHandler))
-		must.NoError(t, err)
-		load := o.Load
-		o.Load = func() (*model.Config, error) {
-			c, err := load()
-			if err == nil && f.checksOnly {
-				c.AgentCheck = "127.0.0.1:0"
-			}
-			return c, err
-		}
-		p, err := proxy.Start(o)
-		must.NoError(t, err)
-		ended := make(chan struct{})
-		go func() { defer close(ended); p.Run(t.Context()) }()
-		t.Cleanup(func() { <-ended })
-	}
+	StartTwoProxies(t, file)
 	for _, test := range []struct {
 		line   string
 		status int
@@ -102,5 +83,30 @@ func TestProxyProblemReachesDirectorsVerdict(t *testing.T) {
 	must.NoError(t, errors.Join(statusWithProxies(env, &screen{}, true, director, nil, proxies), json.Unmarshal([]byte(out.String()), &got)))
 	if got.Config != "file" || got.Verdict.Level != status.Critical || got.Verdict.Sentence != "down" || len(got.Verdict.Problems) != 1 {
 		t.Errorf("the status is %s", &out)
+	}
+}
+
+// StartTwoProxies runs the proxy "one" from flags, and the proxy "two" with the checks of a file, until the test ends.
+func StartTwoProxies(t *testing.T, file string) {
+	t.Helper()
+	for _, f := range []*proxyFlags{
+		{name: "one", listen: "127.0.0.1:0", to: []string{"192.0.2.11:80", "192.0.2.12:80"}},
+		{name: "two", file: file, checksOnly: true},
+	} {
+		o, err := proxyOptions(f, slog.New(slog.DiscardHandler))
+		must.NoError(t, err)
+		load := o.Load
+		o.Load = func() (*model.Config, error) {
+			c, err := load()
+			if err == nil && f.checksOnly {
+				c.AgentCheck = "127.0.0.1:0"
+			}
+			return c, err
+		}
+		p, err := proxy.Start(o)
+		must.NoError(t, err)
+		ended := make(chan struct{})
+		go func() { defer close(ended); p.Run(t.Context()) }()
+		t.Cleanup(func() { <-ended })
 	}
 }

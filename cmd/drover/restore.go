@@ -16,7 +16,7 @@ import (
 
 // newRestoreCommand returns `drover restore`, which replaces the data path's configuration with the output of `drover
 // save`.
-func newRestoreCommand(env *environment) *cobra.Command {
+func newRestoreCommand(env *environment, runLine Runner) *cobra.Command {
 	var boot bool
 	cmd := &cobra.Command{
 		Use:   "restore [FILE]",
@@ -47,7 +47,7 @@ With --boot, as in the units, a data path that is already loaded stays as it is.
 				return withStatus(rules.ErrNoRules)
 			}
 			if saved.Boot.Any() {
-				return restoreMachine(cmd, env, boot, saved)
+				return restoreMachine(cmd, env, runLine, boot, saved)
 			}
 			if boot && loadedAlready(env) {
 				return nil

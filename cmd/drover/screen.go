@@ -11,7 +11,7 @@ import (
 	"golang.org/x/text/width"
 )
 
-// screenWidth is the number of columns that a screen fills.
+// screenWidth is the number of columns that screens, paragraphs and help fit into.
 const screenWidth = 80
 
 // A screen prints lines and tables that fit a terminal, without cutting anything off. It removes control characters,
@@ -89,6 +89,17 @@ func (out *screen) put(c cell, column, indent int) {
 	}
 }
 
+// putNext is like put, but writes the cell two spaces after the end of the current line.
+func (out *screen) putNext(c cell, indent int) {
+	out.put(c, out.column+2, indent)
+}
+
+// raw prints a line as it is, with its indent and its colour codes.
+func (out *screen) raw(line string) {
+	out.current = line
+	out.endLine()
+}
+
 // firstLineOf returns the longest start of text that fits in room columns. It breaks at a space, and keeps a quoted
 // command whole if it can.
 func firstLineOf(text string, room int) string {
@@ -111,7 +122,7 @@ func firstLineOf(text string, room int) string {
 func (out *screen) line(first cell, more ...cell) {
 	out.put(first, 0, 2)
 	for _, c := range more {
-		out.put(c, out.column+2, 2)
+		out.putNext(c, 2)
 	}
 	out.endLine()
 }

@@ -58,8 +58,8 @@ func TestStatusAndChecksScreens(t *testing.T) {
 	t.Parallel()
 	var got strings.Builder
 	out := &screen{p: &printer{w: &got}}
-	out.status(crowdedSite())
-	out.checks(crowdedSite())
+	showStatus(out, crowdedSite())
+	showChecks(out, crowdedSite())
 	want, err := os.ReadFile("testdata/status.txt")
 	if err != nil {
 		t.Fatal(err)

@@ -50,8 +50,8 @@ func foundCell(now time.Time, f *status.FoundServer) cell {
 // mostRefused is how many refused servers of one discover block the status shows.
 const mostRefused = 10
 
-// registries prints each discover block that has a source, with the records that are in no pool.
-func (out *screen) registries(lists []status.Discovery) {
+// showRegistries prints each discover block that has a source, with the records that are in no pool.
+func showRegistries(out *screen, lists []status.Discovery) {
 	for i := range lists {
 		d := &lists[i]
 		if d.Source == "" {

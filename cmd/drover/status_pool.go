@@ -9,7 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-func (out *screen) pool(s *status.Snapshot, v *status.VirtualStatus) {
+func showPool(out *screen, s *status.Snapshot, v *status.VirtualStatus) {
 	up, standby := 0, 0
 	for i := range v.Servers {
 		if v.Servers[i].Alive {

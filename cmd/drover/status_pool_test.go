@@ -16,7 +16,7 @@ func TestStatusShowsWeightsByLoad(t *testing.T) {
 	}
 	cause := &status.Overload{At: now.Add(-time.Minute), Resource: status.ResourceCPU, Load: 0.98, Others: 0.3}
 	var out strings.Builder
-	(&screen{p: &printer{w: &out}}).pool(&status.Snapshot{At: now}, &status.VirtualStatus{Quorum: true, Servers: []status.ServerStatus{
+	showPool(&screen{p: &printer{w: &out}}, &status.Snapshot{At: now}, &status.VirtualStatus{Quorum: true, Servers: []status.ServerStatus{
 		server("a", 20, status.LoadWeight{Reporting: true, Load: 0.4}),
 		server("b", 20, status.LoadWeight{}),
 		server("c", 3, status.LoadWeight{Reporting: true, Load: 0.6, Cause: cause}),
