@@ -9,7 +9,7 @@ export GOFLAGS := $(shell go env GOFLAGS) -trimpath
 export PATH := $(PATH):/usr/local/sbin:/usr/sbin:/sbin:$(CURDIR)/bin/tools
 
 # of the packages: the program's own, without a commit
-VERSION ?= $(shell sed -n 's/^const release = "\(.*\)"$$/\1/p' cmd/drover/version.go)
+VERSION ?= $(shell sed -n 's/^const Release = "\(.*\)"$$/\1/p' internal/cli/version/version.go)
 PREFIX ?= /usr
 
 setup := scripts/setup.sh

@@ -4,7 +4,7 @@ package internal_test
 const module = "github.com/drover-lvs/drover"
 
 // groups are the folders of internal. A package imports only from its own group and from those before it.
-var groups = []string{"text", "sys", "lvs", "net", "ipvs", "datapath", "config", "daemon", "cluster", "discovery", "doctor", "proxy", "agent", "director", "console", "load", "deploy", "lab"}
+var groups = []string{"text", "sys", "lvs", "net", "ipvs", "datapath", "config", "daemon", "cluster", "discovery", "doctor", "proxy", "agent", "director", "console", "load", "deploy", "lab", "cli"}
 
 // A layer is a folder below internal and the layers that it may import. A package belongs to the layer with the
 // longest matching path.
@@ -190,4 +190,41 @@ var layers = []layer{
 	{"deploy", above},
 
 	{"lab", []string{"sys/ethtool", "sys/atomicfile", "sys/sleep", "sys/namespace", "sys/process", "sys/rtnl", "sys/sysctl", "lvs", "net/syncdaemon", "net/trust", "datapath/pins", "datapath", "agent/realserver"}},
+
+	{"cli/exit", nil},
+	{"cli/cmdtree", nil},
+	{"cli/human", []string{"text/english"}},
+	{"cli/usage", []string{"cli/exit"}},
+	{"cli/ui", []string{"text/progress", "cli/human"}},
+	{"cli/version", []string{"cli/usage", "cli/ui"}},
+	{"cli/help", []string{"cli/exit", "cli/cmdtree", "cli/usage", "cli/ui"}},
+	{"cli/daemonlog", []string{"daemon/logging", "cli/ui"}},
+	{"cli/conffile", []string{"sys/namespace", "cli/usage", "cli/ui"}},
+	{"cli/local", above},
+	{"cli/operation", above},
+	{"cli/view", above},
+	{"cli/realservercmd", above},
+	{"cli/datapathcmd", above},
+	{"cli/rulescmd", above},
+	{"cli/tracecmd", above},
+	{"cli/configcmd", above},
+	{"cli/proxycmd", above},
+	{"cli/directorcmd", above},
+	{"cli/failovercmd", above},
+	{"cli/statuscmd", above},
+	{"cli/servercmd", above},
+	{"cli/doctorcmd", above},
+	{"cli/migratecmd", above},
+	{"cli/filescmd", above},
+	{"cli/mariadbcmd", above},
+	{"cli/backupcmd", above},
+	{"cli/lockcmd", above},
+	{"cli/agentcmd", above},
+	{"cli/clustercmd", above},
+	{"cli/consolecmd", above},
+	{"cli/loadcmd", above},
+	{"cli/deploycmd", above},
+	{"cli/labcmd", above},
+	{"cli/completion", above},
+	{"cli", above},
 }

@@ -83,7 +83,7 @@ var directorSlices = []slice{
 	{name: "datapath-interfaces", tier: soakOnly, timeout: 30 * time.Minute, needs: labs, commands: run(
 		"go test -run=^TestSoakMostInterfaces$ ./internal/datapath",
 	)},
-	{name: "system-guide", tier: rotating, timeout: 30 * time.Minute, needs: slowLabs, paths: "docs/guide/ cmd/", commands: run(
+	{name: "system-guide", tier: rotating, timeout: 30 * time.Minute, needs: slowLabs, paths: "docs/guide/ cmd/ internal/cli/", commands: run(
 		"go test -run=^TestSlowGuide$ ./test/system",
 	)},
 	{name: "system-a-l", tier: rotating, timeout: 45 * time.Minute, needs: slowLabs, paths: packets + director + "internal/lab/", commands: run(
@@ -300,7 +300,7 @@ var siteSlices = []slice{
 
 var otherSlices = []slice{
 	{name: "commands", tier: rotating, timeout: 30 * time.Minute, needs: slowLabs, paths: "internal/lab/demo/", commands: run(
-		slow + "./cmd/drover ./internal/config ./internal/console ./internal/deploy/... ./internal/director/sharedconfig",
+		slow + "./internal/cli/... ./internal/config ./internal/console ./internal/deploy/... ./internal/director/sharedconfig",
 	)},
 	{name: "console", tier: rotating, timeout: 30 * time.Minute, needs: "setup-browser web-tools build", paths: "web/ internal/console/ internal/director/api/", commands: run(
 		"go test ./test/console",
@@ -331,7 +331,7 @@ var otherSlices = []slice{
 	)},
 	{name: "race-program", tier: soakOnly, timeout: 30 * time.Minute, needs: "setup-test-race", commands: run(
 		quick+"-p=1 ./test/api ./test/system ./test/system/failover -race-program",
-		race+"./cmd/drover",
+		race+"./internal/cli/...",
 	)},
 	{name: "vulnerabilities", tier: soakOnly, timeout: 30 * time.Minute, commands: run("make -s vulnerabilities VULNDB=latest")},
 }

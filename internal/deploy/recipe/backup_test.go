@@ -77,7 +77,7 @@ func TestAppendOnlyPlan(t *testing.T) {
 	}
 }
 
-// TestStoreCommands in cmd/drover has the same answers.
+// TestStoreCommands in internal/cli/backupcmd has the same answers.
 func TestAppendOnlyIsDoneIfTheStoreSaysSo(t *testing.T) {
 	answers := map[int]string{
 		0: "is not append-only.", 1: "is append-only, and keeps 1 day.", 3: "is append-only, and keeps 3 days.",

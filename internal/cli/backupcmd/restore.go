@@ -1,0 +1,152 @@
+package backupcmd
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/agent/backup"
+	"github.com/drover-lvs/drover/internal/cli/human"
+	"github.com/drover-lvs/drover/internal/cli/ui"
+	"github.com/drover-lvs/drover/internal/cli/usage"
+	"github.com/drover-lvs/drover/internal/text/lazy"
+	"github.com/drover-lvs/drover/internal/text/walltime"
+)
+
+func newRestoreCommand(f *backupFlags) *cobra.Command {
+	var q backup.Request
+	var to string
+	var all bool
+	cmd := &cobra.Command{
+		Use:   "restore [ID]",
+		Short: "Bring back everything, a database, a table or a folder",
+		Long: `Restore from the newest backup, from the one with an ID, or to a time.
+
+Drover unpacks into an empty place and compares the result with what it noted
+during the backup. Only then does it replace anything, and it keeps what it
+replaces. A running MariaDB or MySQL gets its tables through SQL, so replicas
+follow. If it is stopped, --all and --mariadb replace its data directory.
+
+With --to, the database comes back as it was at the end of that second. Files
+come from the last backup before it.
+
+A folder goes back with all synced trees inside it. --dry-run names them, and
+what the backup lacks.`,
+		Example: `  drover backup restore --table shop.orders --to 14:03
+  drover backup restore --table shop.orders --beside
+  drover backup restore --folder /var/www/uploads
+  drover backup restore --all --to end
+  drover backup restore 20261220 --into /srv/look`,
+		Args: backupArgument("ID", &q.ID),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := completeBackupRequest(&q, to, all); err != nil {
+				return err
+			}
+			return backupJob(cmd, f, func(ctx context.Context, s *backup.Site) (backup.Restored, error) {
+				result, err := s.Restore(ctx, q)
+				if err != nil && len(result.Items) > 0 {
+					result.Problems, err = append(result.Problems, "the rest was not restored: "+err.Error()), nil
+				}
+				return result, err
+			}, func(r *backupReport, result backup.Restored) { drawBackupRestored(r, result, q.DryRun) })
+		},
+	}
+	flags := cmd.Flags()
+	flags.BoolVar(&all, "all", false, "restore all folders and databases")
+	flags.BoolVar(&q.Databases, "mariadb", false, "restore all databases, and no files")
+	flags.BoolVar(&q.Databases, "mysql", false, "the same as --mariadb")
+	flags.Var((*onceFlag)(&q.Folder), "folder", "restore the folder or file at this `PATH`")
+	flags.Var((*onceFlag)(&q.Database), "database", "restore the database with this `NAME`")
+	flags.Var((*onceFlag)(&q.Table), "table", "restore one table, named as `DB.TABLE`")
+	flags.Var((*onceFlag)(&to), "to", "the local `TIME` to go back to: 14:03, 14:03:59, \"2026-12-24 14:03\", or end for all binary logs")
+	flags.Var((*onceFlag)(&q.Into), "into", "leave the result in this empty `FOLDER`, and replace nothing")
+	flags.BoolVar(&q.Beside, "beside", false, "leave a copy in a new database or folder, and replace nothing")
+	flags.BoolVarP(&q.DryRun, "dry-run", "n", false, "only show what would be restored")
+	f.addIdentity(cmd)
+	return cmd
+}
+
+// A onceFlag is a string flag that refuses a second or an empty value: --into "$UNSET" must not replace the live site.
+type onceFlag string
+
+func (o *onceFlag) String() string { return string(*o) }
+func (o *onceFlag) Type() string   { return "string" }
+
+func (o *onceFlag) Set(text string) error {
+	if text == "" || *o != "" {
+		return errors.New("expected one value that is not empty")
+	}
+	*o = onceFlag(text)
+	return nil
+}
+
+var quotedTableName = lazy.Compile("(?s)^((?:`[^`]*`)+|[^.]*)\\.(.*)$")
+
+// splitTableName splits DB.TABLE at the first dot. As in SQL, backticks may quote either part.
+func splitTableName(name string) (database, table string) {
+	parts := quotedTableName.FindStringSubmatch(name)
+	if parts == nil {
+		return name, ""
+	}
+	unquote := func(part string) string {
+		if len(part) < 2 || part[0] != '`' || part[len(part)-1] != '`' {
+			return part
+		}
+		return strings.ReplaceAll(part[1:len(part)-1], "``", "`")
+	}
+	return unquote(parts[1]), unquote(parts[2])
+}
+
+func completeBackupRequest(q *backup.Request, to string, all bool) (err error) {
+	if name := q.Table; name != "" && q.Database == "" {
+		if q.Database, q.Table = splitTableName(name); q.Database == "" || q.Table == "" {
+			return usage.Errorf("--table %q: expected DB.TABLE, such as shop.orders", name)
+		}
+	}
+	switch some := q.Folder != "" || q.Database != "" || q.Databases; {
+	case q.Databases && q.Database != "":
+		return usage.Errorf("--mariadb does not go with --database or --table")
+	case q.Beside && ((q.Folder == "") == (q.Database == "") || q.Databases || q.Into != ""):
+		return usage.Errorf("--beside needs one of --folder, --database and --table, and no --into")
+	case all && some:
+		return usage.Errorf("--all does not go with --folder, --mariadb, --database or --table")
+	case !all && !some && q.Into == "":
+		return usage.Errorf("say what to restore: --all, --folder, --mariadb, --database or --table")
+	}
+	q.Folder, q.Into, q.End = absolutePath(q.Folder), absolutePath(q.Into), to == "end"
+	if to != "" && !q.End {
+		if q.To, err = walltime.ParsePast(to, time.Now()); errors.Is(err, walltime.ErrForm) {
+			return usage.Errorf("--to %v, or end", err)
+		} else if err != nil {
+			return usage.Errorf("--to %v", err)
+		}
+	}
+	return nil
+}
+
+func drawBackupRestored(r *backupReport, result backup.Restored, dry bool) {
+	if dry {
+		r.line(ui.Bold, "Would restore from %s", result.ID)
+	} else {
+		r.line(ui.Bold, "Restored from %s in %s", result.ID, backupTook(result.Seconds))
+	}
+	if r.compared(result.Compared); result.Transactions > 0 {
+		r.line(ui.Plain, "  replayed: %s", human.Count(result.Transactions, "transaction"))
+	}
+	for _, item := range result.Items {
+		if r.line(ui.Green, "%s %s, as of %s", item.Kind, item.Name, backupTime(item.Time)); item.Aside != "" {
+			r.line(ui.Plain, "  the old one is kept in %s", item.Aside)
+		}
+		if rows := item.Rows; rows != nil {
+			r.line(ui.Plain, "  this copy has %s, the live %s has %d", human.Count(int(rows.Copy), "row"), item.Kind, rows.Live)
+		}
+	}
+	for _, t := range result.Nested {
+		r.line(ui.Yellow, "note: this also rolls back the synced tree %s in %s", t.Name, t.Path)
+	}
+	r.lacks(result.Lacks)
+	r.remarks(result.Notes, result.Problems)
+}

@@ -1,0 +1,104 @@
+package clustercmd
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/agent/member"
+	"github.com/drover-lvs/drover/internal/cli/ui"
+	"github.com/drover-lvs/drover/internal/cli/usage"
+	"github.com/drover-lvs/drover/internal/cluster"
+)
+
+func newRestoreCommand(env *ui.Env) *cobra.Command {
+	var agent clusterAgent
+	var force bool
+	var passwordFile string
+	cmd := &cobra.Command{
+		Use:   "restore [FILE]",
+		Short: "Rebuild the cluster from a backup",
+		Long: `Rebuild etcd from a backup, by default this director's newest, as recover does
+from its data. Members, revocations and configuration don't go back in time:
+every machine has their newest signed versions.
+
+On a new machine with a lost director's address, FILE is that director's export.`,
+		Args: cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, folder := cmd.Context(), cluster.Folder(env.Getenv)
+			file, err := backupToRestore(folder, args)
+			if err != nil {
+				return err
+			}
+			notNeeded := errors.New("the cluster has a quorum: add --force to replace its state with the backup's")
+			if member.IsExport(file) {
+				if member.CheckOutside(folder) == nil {
+					if err := importDirector(ctx, env, &agent, file, passwordFile); err != nil {
+						return err
+					}
+					notNeeded = nil // the other voters have the state
+				}
+				if file, err = member.Unpack(file, folder); errors.Is(err, member.ErrOutsideEtcd) && notNeeded == nil {
+					return nil
+				} else if err != nil {
+					return err
+				}
+				defer os.Remove(file) //nolint:errcheck // a leftover is replaced next time
+			} else if s, err := cluster.Open(folder); err == nil {
+				s.Close()
+			} else if errors.Is(err, cluster.ErrNotMember) {
+				return errors.New("a new machine needs a director's export: restore this file on a director")
+			}
+			return recoverCluster(ctx, env, member.RecoverRequest{Snapshot: file, Force: force}, notNeeded)
+		},
+	}
+	cmd.Flags().BoolVar(&force, "force", false, "restore although the cluster has a quorum")
+	cmd.Flags().StringVar(&passwordFile, "password-file", "", "`FILE` with the password of an export")
+	agent.addFlags(cmd.Flags())
+	return cmd
+}
+
+// backupToRestore returns the absolute path of the backup that the arguments name, or of the newest.
+func backupToRestore(folder string, args []string) (string, error) {
+	for _, b := range member.Backups(folder) {
+		if len(args) == 0 || args[0] == filepath.Base(b.File) {
+			return filepath.Abs(b.File)
+		}
+	}
+	if len(args) == 0 {
+		return "", errors.New("this machine has no backups: copy one from a voter, and name it")
+	}
+	if err := member.CheckBackup(args[0]); err != nil {
+		return "", err
+	}
+	return filepath.Abs(args[0])
+}
+
+// importDirector installs the identity from an export, and waits until its agent runs with it.
+func importDirector(ctx context.Context, env *ui.Env, agent *clusterAgent, file, passwordFile string) error {
+	if passwordFile == "" {
+		return usage.Errorf("%s is an export: expected --password-file", file)
+	}
+	password, err := readExportPassword(passwordFile)
+	if err != nil {
+		return err
+	}
+	n := member.Newcomer{Folder: cluster.Folder(env.Getenv)}
+	if n.Settings, err = agent.inspect(ctx); err != nil {
+		return err
+	}
+	undo, err := n.Import(file, password)
+	if err != nil {
+		return err
+	}
+	if err = agent.start(ctx); err == nil {
+		err = agent.awaitMember(ctx)
+	}
+	if err != nil {
+		return errors.Join(err, agent.rollBack(), undo())
+	}
+	return ui.NewPrinter(env).Printf("This machine has taken the place of the exported director.\n")
+}

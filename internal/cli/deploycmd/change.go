@@ -1,0 +1,177 @@
+package deploycmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/drover-lvs/drover/internal/cli/human"
+	"github.com/drover-lvs/drover/internal/cli/ui"
+	"github.com/drover-lvs/drover/internal/deploy"
+	"github.com/drover-lvs/drover/internal/deploy/host"
+	"github.com/drover-lvs/drover/internal/deploy/plan"
+	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/internal/deploy/survey"
+)
+
+// A deployChange is a command that shows a plan, asks, and carries it out.
+type deployChange struct {
+	*deployFlags
+	yes, dryRun, check, print, untested bool
+	destroys                            bool // it needs an answer or --yes even without a terminal
+}
+
+type deployPreparer func(context.Context, *host.Dialer, site.Site, deploy.Options) (*deploy.Run, error)
+
+// A deployReport is the JSON of a deployChange.
+type deployReport struct {
+	Outcome   string           `json:"outcome"` // stopped, planned, failed, changed or unchanged
+	Error     string           `json:"error,omitempty"`
+	Machines  []deployMachine  `json:"machines"`
+	Findings  []survey.Finding `json:"findings"`
+	Plan      []deployTask     `json:"plan"`  // the changes that were needed
+	Tasks     []deployTask     `json:"tasks"` // what has run, in the order of its end
+	Addresses []string         `json:"addresses,omitempty"`
+	Summary   string           `json:"summary,omitempty"`  // of the commands other than apply
+	Undone    bool             `json:"undone,omitempty"`   // it has failed, and has taken its changes back
+	Commands  string           `json:"commands,omitempty"` // with --print
+}
+
+type deployTask struct {
+	Phase   string       `json:"phase"`
+	Machine string       `json:"machine"`
+	Title   string       `json:"title"`
+	Outcome plan.Outcome `json:"outcome,omitempty"`
+	Seconds float64      `json:"seconds,omitempty"`
+	Output  string       `json:"output,omitempty"`
+}
+
+func (f *deployChange) addFlags(cmd *cobra.Command) {
+	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "don't ask")
+	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "only check, and show the plan")
+}
+
+func (f *deployChange) execute(cmd *cobra.Command, env *ui.Env, prepare deployPreparer) error {
+	report := deployReport{Outcome: "stopped", Machines: []deployMachine{}, Findings: []survey.Finding{}, Plan: []deployTask{}, Tasks: []deployTask{}}
+	s, err := f.readSite()
+	if ask := newDialogue(env); err == nil {
+		err = f.connect(cmd, ask, func(ctx context.Context, d *host.Dialer) error {
+			return f.run(ctx, ask, s, &report, func(o deploy.Options) (*deploy.Run, error) { return prepare(ctx, d, s, o) })
+		})
+	}
+	if !f.json {
+		return err
+	}
+	if err != nil {
+		report.Error = err.Error()
+	}
+	return cmp.Or(ui.WriteJSON(env.Stdout, report), err)
+}
+
+func (f *deployChange) run(ctx context.Context, ask *dialogue, s site.Site, report *deployReport, prepare func(deploy.Options) (*deploy.Run, error)) error {
+	env, began := *ask.env, time.Now()
+	if f.json || f.print { // stdout is for the result
+		env.Stdout = env.Stderr
+	}
+	p := ui.NewPrinter(&env)
+	progress := newDeployProgress(p)
+	_ = p.Printf("Checking %s.\n", human.Count(len(s.Machines), "machine"))
+	r, err := prepare(deploy.Options{
+		Program: runningProgram(), Untested: f.untested, ReadOnly: f.dryRun || f.print,
+		Waiting: func(machine string) { _ = p.Printf("Waiting for a task of an earlier run on %s.\n", machine) },
+		Report: func(e plan.Event) {
+			if progress.show(e); e.Outcome != plan.Started {
+				report.Tasks = append(report.Tasks, deployTask{e.Phase, e.Machine, e.Title, e.Outcome, e.Took.Round(time.Millisecond).Seconds(), e.Output})
+			}
+		},
+	})
+	defer r.Close() //nolint:staticcheck // there is a Run even with an error
+	report.Machines, report.Findings = deployMachines(r.Site, r.Facts), append(report.Findings, r.Findings...)
+	if printDeployFindings(p, r.Findings); err != nil {
+		return err
+	}
+	if err := f.showPlan(p, ask.env, r, report); err != nil || f.dryRun || f.print {
+		return err
+	}
+	if len(report.Plan) > 0 && !f.yes && (ask.terminal != nil || f.destroys) {
+		if err := f.confirm(ctx, ask, s); err != nil {
+			return err
+		}
+		began = time.Now()
+	}
+
+	stop := progress.start()
+	err = r.Apply(ctx)
+	stop()
+	if err != nil {
+		return report.fail(r, err)
+	}
+	report.Outcome, report.Summary, report.Addresses = "changed", r.Summary, r.Closing
+	done := cmp.Or(r.Summary, "The site is up")
+	summary := fmt.Sprintf("%s, after %s.", done, human.Elapsed(time.Since(began)))
+	if progress.changed == 0 {
+		report.Outcome, summary = "unchanged", done+". Nothing was changed."
+	}
+	return p.Printf("\n%s\n", strings.Join(append([]string{p.Styled(ui.Bold, summary)}, r.Closing...), "\n"))
+}
+
+func (f *deployChange) showPlan(p *ui.Printer, env *ui.Env, r *deploy.Run, report *deployReport) (err error) {
+	changes := r.Needed.Changes()
+	for _, phase := range changes {
+		for _, t := range phase.Tasks {
+			report.Plan = append(report.Plan, deployTask{Phase: phase.Title, Machine: t.Machine, Title: t.Title})
+		}
+	}
+	if report.Outcome = "planned"; len(changes) == 0 && r.Summary != "" {
+		return nil
+	}
+	if !f.print || len(changes) == 0 {
+		printDeployPlan(p, changes)
+	} else if report.Commands = r.Needed.Commands(r.Destination); !f.json {
+		err = ui.NewPrinter(env).Printf("%s", report.Commands)
+	}
+	if f.check && r.Drifts() {
+		return errors.New("the machines differ from " + f.file)
+	}
+	return err
+}
+
+func (f *deployChange) confirm(ctx context.Context, ask *dialogue, s site.Site) error {
+	if ask.terminal == nil {
+		return errors.New("nothing was changed: without a terminal, pass --yes")
+	}
+	prompt, answers := "\nGo ahead? [y/N] ", []string{"y", "yes"}
+	if f.destroys {
+		prompt, answers = fmt.Sprintf("\nThis takes the site down. To go ahead, type %v: ", s.VIP), []string{s.VIP.String()}
+	}
+	answer, err := ask.line(ctx, prompt)
+	if !slices.Contains(answers, strings.ToLower(answer)) {
+		return cmp.Or(err, fmt.Errorf("nothing was changed: answer %s, or pass --yes", answers[0]))
+	}
+	return nil
+}
+
+// fail notes a failed run, and returns its error with what to do next.
+func (report *deployReport) fail(r *deploy.Run, err error) error {
+	undo, tried := errors.AsType[*plan.UndoError](err)
+	report.Outcome, report.Undone = "failed", tried && undo.Undone > 0 && undo.Failed == nil
+	if report.Undone {
+		err = fmt.Errorf("%w\nDeploy has taken back the changes under \"Undo\".", err) //nolint:staticcheck // a line for people
+	}
+	if r.Migrated {
+		err = fmt.Errorf("%w\nThe migration is not undone. To restore the backup above, see\ndocs/guide/backups.md#restore", err)
+	}
+	switch {
+	case r.Summary != "":
+		return fmt.Errorf("%w\nWhen that is solved, run the command again", err)
+	case report.Undone:
+		return fmt.Errorf("%w\nWhen that is solved, apply again", err)
+	}
+	return fmt.Errorf("%w\nWhen that is solved, apply again: it goes on from here", err)
+}

@@ -1,0 +1,109 @@
+package doctorcmd
+
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/drover-lvs/drover/internal/cli/ui"
+	"github.com/drover-lvs/drover/internal/text/lazy"
+)
+
+const shellLiteral = ` '[^']*'(?:\\''[^']*')*` // a blank, and a word in single quotes
+
+var (
+	literalWord   = lazy.Compile(shellLiteral)
+	quotedCommand = lazy.Compile(`"(?:` + shellLiteral + `|[^"])*"`)
+)
+
+// A wrapRule says whether a line may end before a byte of a text.
+type wrapRule int
+
+const (
+	inProse   wrapRule = iota
+	inCommand          // only after a blank, and with a backslash
+	unbroken
+)
+
+// wrapMixed wraps English and Chinese text into lines of at most width columns. A quoted command stays on one line if
+// it fits on one. Otherwise its lines end with a backslash, so that it can be pasted into a shell. For the same reason,
+// a command's word is never split, even if it is too wide.
+func wrapMixed(text string, width int) (lines []string) {
+	text = strings.Join(strings.FieldsFunc(text, func(c rune) bool { return c == ' ' || !unicode.IsPrint(c) }), " ")
+	rules, line, at := wrapRules(text, width), "", 0
+	for _, word := range unbreakables(text, rules) {
+		begin, room := at, width
+		if at += len(word); rules[at] == inCommand { // for the backslash
+			room -= 2
+		}
+		if line != "" && ui.Width(line+strings.TrimRight(word, " ")) > room {
+			if line = strings.TrimRight(line, " "); rules[begin] == inCommand {
+				line += ` \`
+			}
+			lines, line = append(lines, line), ""
+		}
+		splittable := rules[begin] == inProse && !strings.Contains(word, `"`)
+		for line += word; splittable && ui.Width(strings.TrimRight(line, " ")) > width; {
+			head := firstColumns(line, width)
+			lines, line = append(lines, head), line[len(head):]
+		}
+	}
+	if line = strings.TrimRight(line, " "); line != "" {
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+// wrapRules returns the rule for each byte of a text, and for its end.
+func wrapRules(text string, width int) []wrapRule {
+	rules := make([]wrapRule, len(text)+1)
+	mark := func(from, to int, rule wrapRule) {
+		for i := from + 1; i < to; i++ {
+			rules[i] = rule
+		}
+	}
+	for _, at := range quotedCommand.FindAllStringIndex(text, -1) {
+		begin, command := at[0], text[at[0]:at[1]]
+		if ui.Width(command)+2 <= width {
+			mark(begin, at[1], unbroken)
+			continue
+		}
+		mark(begin, at[1], inCommand)
+		for _, word := range literalWord.FindAllStringIndex(command, -1) {
+			mark(begin+word[0]+1, begin+word[1], unbroken)
+		}
+		for part := range strings.SplitAfterSeq(command, "&& ") { // the commands of a list
+			if ui.Width(part)+1 <= width {
+				mark(begin, begin+len(part), unbroken)
+			}
+			begin += len(part)
+		}
+	}
+	return rules
+}
+
+// unbreakables splits a text where a line may end: after a blank, and around a Chinese character, but not before a
+// closing mark or after an opening one.
+func unbreakables(text string, rules []wrapRule) (words []string) {
+	begin, previous := 0, ' '
+	for i, c := range text {
+		wide := rules[i] == inProse && (ui.Width(string(c)) > 1 || ui.Width(string(previous)) > 1)
+		if i > begin && rules[i] != unbroken && c != ' ' && (previous == ' ' || wide) && !strings.ContainsRune("，。；：、）？！,.;:)", c) && previous != '（' {
+			words, begin = append(words, text[begin:i]), i
+		}
+		previous = c
+	}
+	return append(words, text[begin:])
+}
+
+// firstColumns returns the longest start of a text that fits in width columns.
+func firstColumns(text string, width int) string {
+	end := 0
+	for _, c := range text {
+		if width -= ui.Width(string(c)); width < 0 {
+			break
+		}
+		end += utf8.RuneLen(c)
+	}
+	return text[:end]
+}

@@ -1,0 +1,34 @@
+// Package human formats numbers, sizes and durations for people.
+package human
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/text/english"
+)
+
+// Bytes formats a size in binary units: "512 B", "1.5 KiB", "96 MiB".
+func Bytes(n uint64) string {
+	if n < 1024 {
+		return strconv.FormatUint(n, 10) + " B"
+	}
+	value, unit := float64(n)/1024, 0
+	for value >= 1023.95 && unit < len("KMGTPE")-1 {
+		value, unit = value/1024, unit+1
+	}
+	text := strings.TrimSuffix(strconv.FormatFloat(value, 'f', 1, 64), ".0")
+	return text + " " + "KMGTPE"[unit:unit+1] + "iB"
+}
+
+// Number formats a number with thousands separators: "1,048,576".
+func Number(n uint64) string {
+	digits := strconv.FormatUint(n, 10)
+	for i := len(digits) - 3; i > 0; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
+	}
+	return digits
+}
+
+// Count formats a count, with thousands separators, and its noun in the singular or plural: "1 file", "1,024 files".
+func Count(n int, noun string) string { return Number(uint64(n)) + " " + english.Plural(n, noun) }

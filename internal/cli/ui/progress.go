@@ -1,0 +1,72 @@
+package ui
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/cli/human"
+	"github.com/drover-lvs/drover/internal/text/progress"
+)
+
+// ProgressInterval is how often progress is printed if stderr is not a terminal. Shorter jobs print none there.
+const ProgressInterval = 10 * time.Second
+
+// A ProgressLine shows a long job's progress on stderr. A terminal gets one line that is redrawn; anything else gets a
+// line every ProgressInterval.
+type ProgressLine struct {
+	w        io.Writer
+	terminal bool
+	written  time.Time
+}
+
+func NewProgressLine(env *Env) *ProgressLine {
+	file, ok := env.Stderr.(*os.File)
+	return &ProgressLine{w: env.Stderr, terminal: ok && env.Getenv("TERM") != "dumb" && IsTerminal(int(file.Fd())), written: time.Now()}
+}
+
+// Show prints a progress report. It is the callback for progress.NewMeter and control.Client.Follow.
+func (l *ProgressLine) Show(r progress.Report) { l.ShowText(ProgressText(r)) }
+
+func (l *ProgressLine) ShowText(text string) {
+	switch {
+	case l.terminal:
+		fmt.Fprintf(l.w, "\r%.79s\x1b[K", text)
+	case time.Since(l.written) >= ProgressInterval:
+		l.written = time.Now()
+		fmt.Fprintln(l.w, text)
+	}
+}
+
+// Printf prints a text that stays. If stderr is not a terminal, the next report waits for ProgressInterval.
+func (l *ProgressLine) Printf(format string, args ...any) {
+	l.written = time.Now()
+	fmt.Fprintf(l.w, format, args...)
+}
+
+// Clear erases the progress line. Call it before printing the result.
+func (l *ProgressLine) Clear() {
+	if l.terminal {
+		fmt.Fprint(l.w, "\r\x1b[K")
+	}
+}
+
+// ProgressText formats a report as "unpacking: 1.5 GiB of 6 GiB (25%), 3 min 12 s left".
+func ProgressText(r progress.Report) string {
+	amount, unit := human.Number, " "+r.Unit
+	if r.Unit == progress.Bytes {
+		amount, unit = human.Bytes, ""
+	}
+	text := r.Step
+	switch {
+	case r.Total > 0 && r.Done <= r.Total:
+		text += fmt.Sprintf(": %s of %s%s (%d%%)", amount(uint64(r.Done)), amount(uint64(r.Total)), unit, 100*r.Done/r.Total)
+	case r.Done > 0:
+		text += ": " + amount(uint64(r.Done)) + unit
+	}
+	if r.Left >= 1 {
+		text += ", " + human.Elapsed(time.Duration(r.Left)*time.Second) + " left"
+	}
+	return text
+}

@@ -1,0 +1,96 @@
+package ui
+
+import (
+	"os"
+	"strings"
+	"unicode"
+
+	"github.com/spf13/cobra"
+)
+
+// ScreenWidth is the number of columns that screens, paragraphs and help fit into.
+const ScreenWidth = 80
+
+// A Screen prints lines and tables that fit a terminal, without cutting anything off. It removes control characters,
+// because its texts may come from other machines.
+type Screen struct {
+	Printer *Printer
+	Wide    bool  // never wrap
+	Err     error // the first write error
+
+	Begun   bool
+	current string // the line so far
+	column  int    // and its width
+}
+
+// NewScreen returns the screen for a command that has the flag --wide, which turns line wrapping off. If the flag is not
+// given, only a terminal gets wrapped lines, because scripts grep the output.
+func NewScreen(env *Env, cmd *cobra.Command, wide bool) *Screen {
+	if !cmd.Flags().Changed("wide") {
+		file, ok := env.Stdout.(*os.File)
+		wide = !ok || !IsTerminal(int(file.Fd()))
+	}
+	return &Screen{Printer: NewPrinter(env), Wide: wide}
+}
+
+func (out *Screen) Fits(column int, text string) bool {
+	return out.Wide || column+Width(text) <= ScreenWidth
+}
+
+func (out *Screen) EndLine() {
+	if out.Err == nil {
+		out.Err = out.Printer.Printf("%s\n", out.current)
+	}
+	out.Begun, out.current, out.column = true, "", 0
+}
+
+// Gap prints an empty line between two sections.
+func (out *Screen) Gap() {
+	if out.Begun {
+		out.EndLine()
+	}
+}
+
+// Put writes a cell at a column. If it does not fit there, it goes on lines of its own, at indent.
+func (out *Screen) Put(c Cell, column, indent int) {
+	text := strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return ' '
+		}
+		return r
+	}, c.Text)
+	for text = strings.TrimSpace(text); text != ""; column = indent {
+		if !out.Fits(column, text) {
+			column = min(column, indent)
+		}
+		if out.column > 0 && out.column+2 > column {
+			out.EndLine()
+		}
+		head := text
+		if !out.Fits(column, text) {
+			head = firstLineOf(text, ScreenWidth-column)
+		}
+		out.current += strings.Repeat(" ", column-out.column) + out.Printer.Styled(c.Style, head)
+		out.column, text = column+Width(head), strings.TrimSpace(text[len(head):])
+	}
+}
+
+// PutNext is like put, but writes the cell two spaces after the end of the current line.
+func (out *Screen) PutNext(c Cell, indent int) {
+	out.Put(c, out.column+2, indent)
+}
+
+// Raw prints a line as it is, with its indent and its colour codes.
+func (out *Screen) Raw(line string) {
+	out.current = line
+	out.EndLine()
+}
+
+// Line prints cells on one line, two spaces apart.
+func (out *Screen) Line(first Cell, more ...Cell) {
+	out.Put(first, 0, 2)
+	for _, c := range more {
+		out.PutNext(c, 2)
+	}
+	out.EndLine()
+}

@@ -1,0 +1,93 @@
+// Package view prints the sections that several commands show: a verdict, pools, registries, proxies, and the hooks of
+// interfaces.
+package view
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/cli/local"
+	"github.com/drover-lvs/drover/internal/cli/ui"
+	"github.com/drover-lvs/drover/internal/daemon/problem"
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/director/verdict"
+)
+
+var verdictStyles = map[status.Level]ui.Style{status.Critical: ui.Red, status.Warning: ui.Yellow}
+
+func Verdict(out *ui.Screen, s *status.Snapshot) {
+	const mostShown = 10
+	v := s.Verdict
+	if v.Level == "" { // the director is of an earlier version
+		v = verdict.Of(s)
+	}
+	if v.Level == status.OK || v.Level == status.Notice {
+		out.Line(ui.Cell{Text: v.Sentence, Style: ui.Green})
+		if note := v.Clients.Note(false); note != "" {
+			out.Line(ui.Cell{Text: note})
+		}
+	}
+	effects := map[string][]string{}
+	v.Problems = slices.DeleteFunc(slices.Clone(v.Problems), func(p status.Problem) bool {
+		effects[p.Cause] = append(effects[p.Cause], p.What)
+		return p.Cause != ""
+	})
+	if more := len(v.Problems) - mostShown; more > 0 && !out.Wide {
+		v.Problems, v.More = v.Problems[:mostShown], v.More+more
+	}
+	for _, p := range v.Problems {
+		out.Line(ui.Cell{Text: verdict.Sentence(s.At, &p), Style: verdictStyles[p.Level]})
+		showEffects(out, effects[p.What])
+	}
+	if v.More > 0 {
+		out.Line(ui.Cell{Text: fmt.Sprintf("And %d more; --wide shows up to 100.", v.More)})
+	}
+}
+
+// showEffects prints what follows from a problem, below it.
+func showEffects(out *ui.Screen, list []string) {
+	const mostShown = 4
+	list = slices.Compact(list)
+	if more := len(list) - mostShown; more > 1 && !out.Wide {
+		list = append(list[:mostShown], fmt.Sprintf("and %d more", more))
+	}
+	if len(list) > 0 {
+		out.Put(ui.Cell{Text: "Effects: " + strings.Join(list, "; ") + ".", Style: ui.Faint}, 2, 4)
+		out.EndLine()
+	}
+}
+
+// LeftOut returns a line for each configured item that could not be applied, up to 20.
+func LeftOut(s *status.Snapshot) []string {
+	const shown = 20
+	var list []string
+	for i, l := range s.LeftOut {
+		if i == shown {
+			return append(list, fmt.Sprintf("Left out: %d more; drover status --json shows all", len(s.LeftOut)-shown))
+		}
+		list = append(list, "Left out: "+l.String())
+	}
+	return list
+}
+
+// WithProxies adds the problems of the proxies to a snapshot's verdict, and returns the snapshot.
+func WithProxies(s *status.Snapshot, proxies []local.Proxy) *status.Snapshot {
+	levels := []status.Level{"", status.OK, status.Notice, status.Warning, status.Critical}
+	v := &s.Verdict
+	if v.Level == "" && !s.Started.IsZero() { // the director is of an earlier version
+		*v = verdict.Of(s)
+	}
+	v.Problems = append([]status.Problem{}, v.Problems...)
+	for _, p := range proxies {
+		theirs := p.Snapshot.Verdict
+		if slices.Index(levels, theirs.Level) > slices.Index(levels, v.Level) {
+			if v.Level = theirs.Level; v.Sentence == "" || v.Level == status.Warning || v.Level == status.Critical {
+				v.Sentence = theirs.Sentence
+			}
+		}
+		v.Problems, v.More = append(v.Problems, theirs.Problems...), v.More+theirs.More
+	}
+	slices.SortStableFunc(v.Problems, problem.Compare)
+	return s
+}
