@@ -33,8 +33,9 @@ const (
 const (
 	packets  = "internal/datapath/ internal/lvs/ internal/ipvs/ internal/agent/realserver/ "
 	director = "internal/config/ internal/discovery/discoverconf/ internal/net/ internal/director/ internal/daemon/ internal/sys/ "
-	database = "internal/agent/mariadb/ internal/lab/database/ "
-	backups  = "internal/agent/backup/ internal/agent/tabledef/ "
+	sqlLayer = "internal/net/sqlconn/ internal/net/gtid/ "
+	database = "internal/agent/mariadb/ internal/lab/database/ " + sqlLayer
+	backups  = "internal/agent/backup/ internal/agent/tabledef/ " + sqlLayer
 	deploy   = "internal/deploy/ deploy/ internal/lab/debian/ docs/guide/deploy.md internal/director/allow/ "
 	site     = "internal/agent/ internal/cluster/ internal/lab/lamp/ "
 )

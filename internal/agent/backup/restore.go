@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/mariadb"
 	"github.com/drover-lvs/drover/internal/agent/backup/swap"
 	"github.com/drover-lvs/drover/internal/agent/wire"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // Restored is the result of a restore, or the plan of a dry run.
@@ -73,7 +74,7 @@ func (s *Site) Restore(ctx context.Context, q Request) (result Restored, err err
 	if err = r.plan(ctx); err == nil {
 		err = r.carryOut(ctx)
 	}
-	if mariadb.Lost(err) {
+	if sqlconn.IsLost(err) {
 		err = fmt.Errorf("%w: %s has closed the connection; check that it runs, and restore again", err, r.flavor())
 	}
 	if r.tables.Live != nil {

@@ -5,6 +5,8 @@ import (
 	"crypto/sha1"
 	"errors"
 	"fmt"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // Drover's accounts. Each server creates its own, outside the binary log.
@@ -50,7 +52,7 @@ func (mariaDB) createAccounts(ctx context.Context, c *Cluster) error {
 // allowHashes runs job, which sets passwords by their hashes, on a MariaDB server.
 func (s *server) allowHashes(ctx context.Context, job func(context.Context) error) error {
 	err := job(ctx)
-	if !isError(err, errOptionPrevents) {
+	if !sqlconn.IsError(err, sqlconn.CodeOptionPrevents) {
 		return err
 	}
 	// A plugin such as simple_password_check or cracklib can't judge a hash, so MariaDB refuses it. These passwords have 128

@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // ackers lists the hosts that may acknowledge the primary's commits. The primary stores it in the replicated table
@@ -36,8 +38,8 @@ func (s *server) readAudience(ctx context.Context) (a audience, err error) {
 	if a.accounts, err = readAccountHosts(ctx, s.session); err != nil {
 		return a, err
 	}
-	err = s.each(ctx, func(r row) {
-		a.readers, a.acking = append(a.readers, reader{r["id"], r["user"], r["host"]}), int(r.number("acking"))
+	err = s.each(ctx, func(r sqlconn.Row) {
+		a.readers, a.acking = append(a.readers, reader{r["id"], r["user"], r["host"]}), int(r.Uint("acking"))
 	}, s.spell(`SELECT id, user, host, (SELECT variable_value FROM information_schema.global_status
 		WHERE variable_name='Rpl_semi_sync_master_clients') acking FROM information_schema.processlist WHERE command LIKE 'Binlog%'`))
 	for i, r := range a.readers {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -34,14 +35,14 @@ func TestBatchAnswersOnlyWhatIsAsked(t *testing.T) {
 	const version, lock, free, count = "SELECT @@version", "SELECT GET_LOCK", "SELECT IS_FREE_LOCK", "SELECT COUNT(*) n"
 	play(t, func(ctx context.Context, s *site) (got any, _ error) {
 		s.survey(ctx)
-		var last []query
+		var last []sqlconn.Query
 		for _, poll := range [][]string{{version, free, count}, {version, free, count}, {version, lock, count}, {version, lock, count, free}} {
 			s.trips.Store(0)
 			var columns []string
 			s.self.together(ctx, &last, func(ctx context.Context) {
 				for _, text := range poll {
 					r, err := s.self.one(ctx, text)
-					columns = append(columns, r["free"]+r["locked"]+r["n"]+when(isError(err, errLockWait), "refused"))
+					columns = append(columns, r["free"]+r["locked"]+r["n"]+when(sqlconn.IsError(err, sqlconn.CodeLockWait), "refused"))
 				}
 			})
 			got = fmt.Sprint(when(got != nil, fmt.Sprint(got, " ")), s.trips.Load(), columns[1:])

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
 // cloningMark is the name of an empty database that marks an unfinished clone: the data does not match the GTID
@@ -65,7 +67,7 @@ func (c *Cluster) clone(ctx context.Context, p *server, j *Joined) error {
 	return nil
 }
 
-func (mariaDB) prepareClone(context.Context, *Cluster, gtids) error { return nil }
+func (mariaDB) prepareClone(context.Context, *Cluster, gtid.List) error { return nil }
 
 func (mariaDB) parkLoadedEvents(ctx context.Context, s *server) error {
 	return s.do(ctx, "disable the events", "UPDATE mysql.event SET status='SLAVESIDE_DISABLED' WHERE status='ENABLED'")
@@ -84,7 +86,7 @@ func (c *Cluster) beside(ctx context.Context, p *server, job func() error) error
 			return err
 		case now != p || p.record.epoch != epoch:
 			return errors.New("the primary has moved during the copy")
-		case len(saved.lacks(s.own(s.shared(p)))) > 0:
+		case len(saved.Lacks(s.own(s.shared(p)))) > 0:
 			return fmt.Errorf("somebody has written on %s during the copy", s.Name)
 		}
 		return nil
@@ -128,7 +130,7 @@ func (s *server) forgetHistory(ctx context.Context) error {
 	return s.write(ctx, "reset the binary log", s.spell("CREATE DATABASE IF NOT EXISTS "+cloningMark+"; SET GLOBAL rpl_semi_sync_master_enabled=0; RESET MASTER"))
 }
 
-func (mariaDB) setHistory(ctx context.Context, s *server, history, position gtids) error {
+func (mariaDB) setHistory(ctx context.Context, s *server, history, position gtid.List) error {
 	return s.do(ctx, "set its position", "RESET MASTER; SET GLOBAL gtid_binlog_state=?; SET GLOBAL gtid_slave_pos=?; DROP DATABASE "+cloningMark,
-		history.upTo(position).String(), position.String())
+		history.UpTo(position).String(), position.String())
 }

@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 const journalFormat = 1
@@ -20,13 +22,13 @@ const journalFormat = 1
 // A journal says how the local server gets its old data back. It is a file in rescue_folder while a clone loads, so that
 // another process can undo a clone that was killed.
 type journal struct {
-	Format   int    `json:"format"`
-	Rescued  string `json:"rescued,omitempty"` // the SQL file with the old data; empty: it is in oldDataFile
-	History  string `json:"history"`
-	Position string `json:"position"`
-	Unplaced bool   `json:"unplaced,omitempty"` // replication can't continue from that data
-	Source   uint32 `json:"source,omitempty"`   // the server_id that it was replicating from
-	Limits   row    `json:"limits,omitempty"`   // the variables that a load changes
+	Format   int         `json:"format"`
+	Rescued  string      `json:"rescued,omitempty"` // the SQL file with the old data; empty: it is in oldDataFile
+	History  string      `json:"history"`
+	Position string      `json:"position"`
+	Unplaced bool        `json:"unplaced,omitempty"` // replication can't continue from that data
+	Source   uint32      `json:"source,omitempty"`   // the server_id that it was replicating from
+	Limits   sqlconn.Row `json:"limits,omitempty"`   // the variables that a load changes
 
 	Digest compare.Digest `json:"digest"` // of the old data
 }
@@ -85,14 +87,14 @@ func (c *Cluster) writeJournal(ctx context.Context, old *journal) (err error) {
 	return writeText(c.journalFile(), 0o600, encode(old)+"\n")
 }
 
-func (c *Cluster) readJournal() (old journal, history, position gtids, err error) {
+func (c *Cluster) readJournal() (old journal, history, position gtid.List, err error) {
 	text, err := os.ReadFile(c.journalFile())
 	if err != nil {
 		return old, nil, nil, err
 	}
 	err = json.Unmarshal(text, &old)
-	history, err1 := parseGTIDs(old.History)
-	position, err2 := parseGTIDs(old.Position)
+	history, err1 := gtid.Parse(old.History)
+	position, err2 := gtid.Parse(old.Position)
 	if errors.Join(err, err1, err2) != nil || old.Format != journalFormat {
 		return old, nil, nil, fmt.Errorf("%s is damaged, or from a newer Drover", c.journalFile())
 	}

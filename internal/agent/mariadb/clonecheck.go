@@ -75,12 +75,12 @@ func (s *server) checkEngines(ctx context.Context, p *server) error {
 // checkSelectLimit returns an error if the server's default would cut a list of the dump program short. That can't override it.
 func (s *server) checkSelectLimit(ctx context.Context) error {
 	r, err := s.one(ctx, "SELECT @@global.sql_select_limit most")
-	if r == nil || r.number("most") > math.MaxInt32 {
+	if r == nil || r.Uint("most") > math.MaxInt32 {
 		return err
 	}
 	longest, err := s.one(ctx, `SELECT GREATEST(100, (SELECT COUNT(*) FROM information_schema.tables WHERE table_schema `+userSchemas+`),
 		(SELECT MAX(table_rows) FROM information_schema.tables WHERE table_schema='mysql' AND table_name NOT RLIKE '^help|_stats$|_log$')) n`)
-	if longest.number("n") > r.number("most") {
+	if longest.Uint("n") > r.Uint("most") {
 		return fmt.Errorf("%s has sql_select_limit=%s, which would cut its dump short: there, run SET GLOBAL sql_select_limit=DEFAULT", s.Name, r["most"])
 	}
 	return err

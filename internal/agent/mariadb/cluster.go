@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/wire"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
@@ -99,9 +100,6 @@ func (c *Cluster) connect(ctx context.Context, s *server) error {
 	return nil
 }
 
-// errTooManyConnections is the server's error when clients have used up max_connections.
-const errTooManyConnections = 1040
-
 // login opens a session with m: through the Unix socket if m is the local server, and otherwise at the admin port. The
 // socket counts against max_connections and the admin port does not, so login falls back to the admin port if the local
 // server is full.
@@ -114,7 +112,7 @@ func (c *Cluster) login(ctx context.Context, m Member) (*session, error) {
 		return atAdminPort()
 	}
 	s, _, err := c.config.dialLocal(ctx)
-	if isError(err, errTooManyConnections) {
+	if sqlconn.IsError(err, sqlconn.CodeTooManyConnections) {
 		if s, err := atAdminPort(); err == nil {
 			return s, nil
 		}
@@ -157,7 +155,7 @@ func (c *Cluster) needSelf() error {
 	if _, ok := errors.AsType[unsupportedError](err); ok || err == nil || isLoginError(err) {
 		return err
 	}
-	if isError(err, errTooManyConnections) {
+	if sqlconn.IsError(err, sqlconn.CodeTooManyConnections) {
 		return fmt.Errorf("clients use up max_connections, and Drover can't log in on port %d: close some connections", c.config.AdminPort)
 	}
 	if isRefusal(err) {

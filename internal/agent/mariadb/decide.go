@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
 	"github.com/drover-lvs/drover/internal/cluster/store"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 const (
@@ -106,7 +107,7 @@ func (v *view) asPrimary() (action, string) {
 
 // mustRejoin reports whether s has missed the promotion of p, and can't catch up as it is.
 func (s *server) mustRejoin(p *server) bool {
-	return s.cloning || s.usable() && s.record.epoch < p.record.epoch && (!s.follows(p) || s.source.ioErrno == errBinlogGone)
+	return s.cloning || s.usable() && s.record.epoch < p.record.epoch && (!s.follows(p) || s.source.ioErrno == sqlconn.CodeBinlogGone)
 }
 
 // mayResumeAlone reports whether the local server is a restarted primary that was alone, and still has no replica.

@@ -6,6 +6,8 @@ import (
 	"io"
 
 	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A dialect is all that differs between MariaDB and MySQL. The proofs, the election and the order of the steps are the
@@ -30,9 +32,9 @@ type dialect interface {
 // A setupDialect has the steps of init.
 type setupDialect interface {
 	// checkServer returns an error if s, whose variables are now, uses a feature that rules out a failover.
-	checkServer(ctx context.Context, s *server, now row) error
+	checkServer(ctx context.Context, s *server, now sqlconn.Row) error
 	// settings returns the settings that init writes and verifies, apart from server_id and skip_name_resolve.
-	settings(c *Cluster, now row) []setting
+	settings(c *Cluster, now sqlconn.Row) []setting
 	// safety returns the settings without which a commit can be lost.
 	safety() []setting
 	// startup returns the option file's group, and the settings that init writes without verifying them.
@@ -60,24 +62,24 @@ type replicaDialect interface {
 	// listEvents returns the query for readEvents.
 	listEvents() string
 	// alterEvent runs an ALTER EVENT statement, and keeps the event's character sets and time of change.
-	alterEvent(ctx context.Context, s *server, e row, statement string) error
+	alterEvent(ctx context.Context, s *server, e sqlconn.Row, statement string) error
 }
 
 // A binlogDialect finds, saves and forgets the transactions that only one server has.
 type binlogDialect interface {
 	// findTail returns the transactions of s that are not in the history that it shares with the primary.
-	findTail(ctx context.Context, s *server, shared gtids) (tail, error)
+	findTail(ctx context.Context, s *server, shared gtid.List) (tail, error)
 	// saveTail writes the local server's transactions t to w, as SQL.
 	saveTail(ctx context.Context, c *Cluster, t tail, w io.Writer) error
 	// rewind removes t, which holds only heartbeats, from the history of s. history is the primary's.
-	rewind(ctx context.Context, s *server, t tail, history gtids) error
+	rewind(ctx context.Context, s *server, t tail, history gtid.List) error
 	// findUpkeep describes the errant transactions of s if all are maintenance statements, and otherwise returns nil. With a
 	// primary p, those are the transactions that p lacks. A mark, which may be zero, shortens the search.
 	findUpkeep(ctx context.Context, s, p *server, mark logMark) *upkeep
 	// forgetUpkeep removes u from the history of the locked replica s, and keeps its relay log.
 	forgetUpkeep(ctx context.Context, s *server, u *upkeep) error
 	// setHistory empties the binary log of s, sets its position, and drops the database cloningMark.
-	setHistory(ctx context.Context, s *server, history, position gtids) error
+	setHistory(ctx context.Context, s *server, history, position gtid.List) error
 }
 
 // A cloneDialect copies all data of a server.
@@ -91,7 +93,7 @@ type cloneDialect interface {
 	// loader returns the client program that loads a dump, with its arguments.
 	loader() []string
 	// prepareClone prepares the local server for data at the given position.
-	prepareClone(ctx context.Context, c *Cluster, position gtids) error
+	prepareClone(ctx context.Context, c *Cluster, position gtid.List) error
 	// readLogins reads the logins that belong to the machine of s. The returned function puts the loaded accounts into force,
 	// and restores those logins as needed.
 	readLogins(ctx context.Context, c *Cluster) (restore func(context.Context) error, err error)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // dismiss drops the accounts and connections of the servers that the configuration no longer lists. On the primary, it also
@@ -38,7 +40,7 @@ func (c *Cluster) dismiss(ctx context.Context) error {
 // dropAdmin ends the sessions of Drover's commands and agent on the given host.
 func (s *server) dropAdmin(ctx context.Context, a *audience, host string) {
 	var sessions []reader
-	_ = s.each(ctx, func(r row) { sessions = append(sessions, reader{r["id"], replicaAccount, r["host"]}) }, // they can't log in again
+	_ = s.each(ctx, func(r sqlconn.Row) { sessions = append(sessions, reader{r["id"], replicaAccount, r["host"]}) }, // they can't log in again
 		"SELECT id, host FROM information_schema.processlist WHERE user=?", adminAccount)
 	for _, r := range sessions {
 		if a.address(ctx, r) == host {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
@@ -90,7 +91,7 @@ func (mariaDB) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.W
 // snapshot begins a consistent snapshot in reader, a session with s, and returns the tables that the snapshot covers.
 // Engines such as MyISAM, Aria and MEMORY have no snapshots, so their tables are locked first, until their rows are
 // copied to i.lockedRows. snapshot calls begun before it copies them.
-func (c *Cluster) snapshot(ctx context.Context, s, reader *server, i *image, begun func() error) (covered []row, err error) {
+func (c *Cluster) snapshot(ctx context.Context, s, reader *server, i *image, begun func() error) (covered []sqlconn.Row, err error) {
 	err = c.aside(ctx, s, func(locker *server) error {
 		_, locked, err := reader.tables(ctx)
 		if err != nil {
@@ -108,7 +109,7 @@ func (c *Cluster) snapshot(ctx context.Context, s, reader *server, i *image, beg
 		if len(locked) > 0 && s.writable {
 			c.notify("Writes to the tables that are not InnoDB wait while they are copied.")
 		}
-		var now []row
+		var now []sqlconn.Row
 		if covered, now, err = reader.tables(ctx); err != nil {
 			return err
 		}
@@ -129,7 +130,7 @@ func (c *Cluster) snapshot(ctx context.Context, s, reader *server, i *image, beg
 // lockTables blocks writes to the tables until the session ends. It leaves the binary log on only if primary is set:
 // the first session that opens a MEMORY table after a restart logs that the table is empty. A primary's replicas need
 // that entry, but on a replica it would break replication.
-func (s *server) lockTables(ctx context.Context, tables []row, primary bool) error {
+func (s *server) lockTables(ctx context.Context, tables []sqlconn.Row, primary bool) error {
 	if len(tables) == 0 {
 		return nil
 	}

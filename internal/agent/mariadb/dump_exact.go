@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/agent/tabledef"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // dumpTables runs a dump of definitions, and repairs it. The dump's own sql_mode would refuse a default such as 31 February.
@@ -28,13 +29,13 @@ func (c *Cluster) dumpTables(ctx context.Context, s *server, w io.Writer, dump f
 // redefine writes SQL that replaces the empty tables whose definitions a dump program gets wrong.
 func (c *Cluster) redefine(ctx context.Context, s *server, w io.Writer) error {
 	return c.aside(ctx, s, func(s *server) error {
-		columns := map[string][]row{}
+		columns := map[string][]sqlconn.Row{}
 		err := s.exec(ctx, compare.Settings+"; SET default_tmp_storage_engine=InnoDB /*!80013 , sql_require_primary_key=0 */")
 		if err != nil {
 			return err
 		}
-		err = s.each(ctx, func(r row) {
-			name := tableName(row{"db": r["db"], "name": r["tbl"]})
+		err = s.each(ctx, func(r sqlconn.Row) {
+			name := tableName(sqlconn.Row{"db": r["db"], "name": r["tbl"]})
 			columns[name] = append(columns[name], r)
 		}, tabledef.Columns+` WHERE (data_type='float' AND column_default RLIKE '[1-9]' OR INSTR(column_type, '?') OR INSTR(column_default, '?'))
 			AND table_schema `+userSchemas)
@@ -47,13 +48,13 @@ func (c *Cluster) redefine(ctx context.Context, s *server, w io.Writer) error {
 	})
 }
 
-func (s *server) redefineTable(ctx context.Context, w io.Writer, name string, columns []row) error {
+func (s *server) redefineTable(ctx context.Context, w io.Writer, name string, columns []sqlconn.Row) error {
 	shown, err := s.one(ctx, "SHOW CREATE TABLE "+name)
 	create := tabledef.Fillable(shown["Create Table"])
 	if create == "" { // a view
 		return err
 	}
-	t := tabledef.Table{Database: columns[0]["db"], Name: columns[0]["tbl"], Query: func(ctx context.Context, query string) ([]compare.Row, error) {
+	t := tabledef.Table{Database: columns[0]["db"], Name: columns[0]["tbl"], Query: func(ctx context.Context, query string) ([]sqlconn.Row, error) {
 		return comparer{s.session}.Query(ctx, query)
 	}}
 	for _, column := range columns {
@@ -61,29 +62,29 @@ func (s *server) redefineTable(ctx context.Context, w io.Writer, name string, co
 			return err
 		}
 	}
-	_, err = fmt.Fprintf(w, "%sUSE %s;\nDROP TABLE %s;\n%s;\n", s.dialect.rowsPreamble(), quoteName(t.Database), name, create)
+	_, err = fmt.Fprintf(w, "%sUSE %s;\nDROP TABLE %s;\n%s;\n", s.dialect.rowsPreamble(), sqlconn.QuoteName(t.Database), name, create)
 	return err
 }
 
 // writeDefiners lets a view be built on another before the dump's accounts are in force: the other's definer must exist, and be able
 // to read the databases that it names. The dump's accounts then replace these.
 func (s *server) writeDefiners(ctx context.Context, w io.Writer, login string) error {
-	var views []row
+	var views []sqlconn.Row
 	databases, err1 := s.databases(ctx)
-	err2 := s.each(ctx, func(r row) { views = append(views, r) },
+	err2 := s.each(ctx, func(r sqlconn.Row) { views = append(views, r) },
 		"SELECT table_schema db, table_name name, definer definer, view_definition body FROM information_schema.views WHERE table_schema "+userSchemas)
 	var text strings.Builder
 	for _, v := range views {
 		at := strings.LastIndexByte(v["definer"], '@')
 		user, host := v["definer"][:max(at, 0)], v["definer"][at+1:] // a role has no host
-		if host == "" || v["definer"] == "root@localhost" || !slices.ContainsFunc(views, func(o row) bool { return strings.Contains(o["body"], tableName(v)) }) {
+		if host == "" || v["definer"] == "root@localhost" || !slices.ContainsFunc(views, func(o sqlconn.Row) bool { return strings.Contains(o["body"], tableName(v)) }) {
 			continue
 		}
-		account := quoteName(user) + "@" + quoteName(host)
+		account := sqlconn.QuoteName(user) + "@" + sqlconn.QuoteName(host)
 		fmt.Fprintf(&text, "CREATE USER IF NOT EXISTS %s %s ACCOUNT LOCK;\n", account, login)
 		for _, name := range databases {
-			if name == v["db"] || strings.Contains(v["body"], quoteName(name)+".") {
-				fmt.Fprintf(&text, "GRANT SELECT, EXECUTE, SHOW VIEW ON %s.* TO %s;\n", quoteName(name), account)
+			if name == v["db"] || strings.Contains(v["body"], sqlconn.QuoteName(name)+".") {
+				fmt.Fprintf(&text, "GRANT SELECT, EXECUTE, SHOW VIEW ON %s.* TO %s;\n", sqlconn.QuoteName(name), account)
 			}
 		}
 	}

@@ -1,9 +1,13 @@
 package mariadb
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
+)
 
 func TestZoneTests(t *testing.T) {
-	columns := []row{
+	columns := []sqlconn.Row{
 		{"name": "at", "type": "timestamp"},
 		{"name": "n", "type": "int"},
 		{"name": "a", "type": "date", "extra": "STORED GENERATED", "formula": "`at`"},

@@ -11,12 +11,13 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 const utc = "+00:00"
 
 // writeInZone writes a table's rows in the time zone in which a load computes their generated columns as they are stored.
-func (s *session) writeInZone(ctx context.Context, w io.Writer, table row, exact bool) error {
+func (s *session) writeInZone(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
 	zone, err := s.findZone(ctx, table)
 	switch {
 	case err != nil:
@@ -34,9 +35,9 @@ func (s *session) writeInZone(ctx context.Context, w io.Writer, table row, exact
 }
 
 // findZone tries UTC, the server's zone, and then each offset. It returns "" if none fits.
-func (s *session) findZone(ctx context.Context, table row) (found string, err error) {
-	var columns []row
-	err = s.each(ctx, func(r row) { columns = append(columns, r) }, `SELECT column_name name, data_type type, extra extra, generation_expression formula,
+func (s *session) findZone(ctx context.Context, table sqlconn.Row) (found string, err error) {
+	var columns []sqlconn.Row
+	err = s.each(ctx, func(r sqlconn.Row) { columns = append(columns, r) }, `SELECT column_name name, data_type type, extra extra, generation_expression formula,
 		@@global.time_zone zone FROM information_schema.columns WHERE table_schema=? AND table_name=?`, table["db"], table["name"])
 	tests := zoneTests(columns, s.version.Flavor == flavor.MySQL)
 	if tests == "" {
@@ -50,7 +51,7 @@ func (s *session) findZone(ctx context.Context, table row) (found string, err er
 	for _, zone := range zones {
 		fits := true
 		err := errors.Join(s.exec(ctx, "SET time_zone=?", zone),
-			s.each(ctx, func(row) { fits = false }, "SELECT 1 FROM "+tableName(table)+" WHERE NOT ("+tests+") LIMIT 1"))
+			s.each(ctx, func(sqlconn.Row) { fits = false }, "SELECT 1 FROM "+tableName(table)+" WHERE NOT ("+tests+") LIMIT 1"))
 		if fits || err != nil {
 			return zone, err
 		}
@@ -59,22 +60,22 @@ func (s *session) findZone(ctx context.Context, table row) (found string, err er
 }
 
 // zoneTests returns the condition that the stored columns which may depend on the time zone are as their formulas say.
-func zoneTests(columns []row, escaped bool) string {
+func zoneTests(columns []sqlconn.Row, escaped bool) string {
 	var tests []string
 	for _, c := range columns {
 		formula := c["formula"]
 		if escaped {
 			formula = strings.NewReplacer(`\'`, `'`, `\\`, `\`).Replace(formula)
 		}
-		zoned := strings.Contains(formula, "from_unixtime(") || slices.ContainsFunc(columns, func(other row) bool {
-			return other["type"] == "timestamp" && strings.Contains(formula, quoteName(other["name"]))
+		zoned := strings.Contains(formula, "from_unixtime(") || slices.ContainsFunc(columns, func(other sqlconn.Row) bool {
+			return other["type"] == "timestamp" && strings.Contains(formula, sqlconn.QuoteName(other["name"]))
 		})
 		if c["type"] == "date" {
 			formula = "DATE(" + formula + ")"
 		}
 		// A rounded fraction would fit in no zone.
 		if zoned && strings.Contains(c["extra"], "STORED") && !slices.Contains([]string{"float", "double", "decimal"}, c["type"]) {
-			tests = append(tests, quoteName(c["name"])+" <=> ("+formula+")")
+			tests = append(tests, sqlconn.QuoteName(c["name"])+" <=> ("+formula+")")
 		}
 	}
 	return strings.Join(tests, " AND ")

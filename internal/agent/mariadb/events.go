@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // The values of mysql.event's column status.
@@ -29,13 +31,13 @@ type schedule struct {
 // events are a server's scheduler and its rows of mysql.event.
 type events struct {
 	scheduler string // ON, OFF or DISABLED
-	rows      []row
+	rows      []sqlconn.Row
 }
 
 func (s *server) readEvents(ctx context.Context) (e events, err error) {
 	r, err := s.one(ctx, "SELECT @@event_scheduler scheduler")
 	if e.scheduler = r["scheduler"]; err == nil {
-		err = s.each(ctx, func(r row) { e.rows = append(e.rows, r) }, s.dialect.listEvents())
+		err = s.each(ctx, func(r sqlconn.Row) { e.rows = append(e.rows, r) }, s.dialect.listEvents())
 	}
 	if err != nil {
 		return e, fmt.Errorf("%s: list its events: %w", s.Name, err)
@@ -48,7 +50,7 @@ func (mariaDB) listEvents() string {
 		character_set_client, collation_connection, db_collation FROM mysql.event ORDER BY db, name`
 }
 
-func eventName(e row) string { return quoteName(e["db"]) + "." + quoteName(e["name"]) }
+func eventName(e sqlconn.Row) string { return sqlconn.QuoteName(e["db"], e["name"]) }
 
 func (e events) named(status string) (names []string) {
 	for _, r := range e.rows {
@@ -87,23 +89,23 @@ func (c *Cluster) noteEvents(ctx context.Context, p *server) error {
 
 // setEvent changes an event's status on this server only. ALTER EVENT would also replace the event's definer and
 // character set with the session's, so setEvent preserves them.
-func (s *server) setEvent(ctx context.Context, e row, status string) error {
+func (s *server) setEvent(ctx context.Context, e sqlconn.Row, status string) error {
 	clause := map[string]string{eventEnabled: "ENABLE", eventDisabled: "DISABLE", eventParked: "DISABLE ON SLAVE"}[status]
 	at := max(0, strings.LastIndexByte(e["definer"], '@'))
-	definer := quoteName(e["definer"][:at])
+	definer := sqlconn.QuoteName(e["definer"][:at])
 	if host := strings.TrimPrefix(e["definer"][at:], "@"); host != "" { // a role has none
-		definer += "@" + quoteName(host)
+		definer += "@" + sqlconn.QuoteName(host)
 	}
 	return s.dialect.alterEvent(context.WithoutCancel(ctx), s, e, "ALTER DEFINER="+definer+" EVENT "+eventName(e)+" "+s.spell(clause))
 }
 
-func (mariaDB) alterEvent(ctx context.Context, s *server, e row, statement string) error {
+func (mariaDB) alterEvent(ctx context.Context, s *server, e sqlconn.Row, statement string) error {
 	step := "change the event " + eventName(e)
 	if err := s.do(ctx, step, statement); err != nil {
 		return err
 	}
 	return s.do(ctx, step, `UPDATE mysql.event SET modified=FROM_UNIXTIME(?), character_set_client=?, collation_connection=?, db_collation=?
-		WHERE db=? AND name=?`, e.number("modified"), e["character_set_client"], e["collation_connection"], e["db_collation"], e["db"], e["name"])
+		WHERE db=? AND name=?`, e.Uint("modified"), e["character_set_client"], e["collation_connection"], e["db_collation"], e["db"], e["name"])
 }
 
 // parkEvents sets the enabled events of a server that is not the primary to SLAVESIDE_DISABLED. read_only does not stop

@@ -136,7 +136,7 @@ func (s *server) fence(ctx context.Context) {
 func (c *Cluster) prepare(ctx context.Context, e Election) (*server, []string, error) {
 	for {
 		next, risks, err := c.elect(ctx, e)
-		if err != nil || next.errant() || next.applied.behind(next.reach()) == 0 {
+		if err != nil || next.errant() || next.applied.Behind(next.reach()) == 0 {
 			return next, risks, err
 		}
 		if err := c.applyRelayLog(ctx, next); err != nil {

@@ -47,7 +47,7 @@ func (c *Cluster) passToEqual(ctx context.Context, e Election, winner *server) *
 		return winner
 	}
 	err := c.applyRelayLog(ctx, equal)
-	if err == nil && equal.applied.behind(winner.applied) > 0 {
+	if err == nil && equal.applied.Behind(winner.applied) > 0 {
 		if err = c.point(ctx, equal, winner); err == nil {
 			err = equal.receive(ctx, winner.applied, forever)
 		}

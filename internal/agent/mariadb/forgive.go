@@ -3,6 +3,8 @@ package mariadb
 import (
 	"context"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
 // forgetUpkeep removes errant maintenance statements (u), such as ANALYZE, from the GTID history of the replica s, which
@@ -20,10 +22,10 @@ func (mariaDB) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 		err = s.look(ctx)
 	}
 	if err == nil && s.written(s.history).String() == u.written.String() {
-		kept := append(slices.DeleteFunc(slices.Clone(s.history), func(g gtid) bool { return slices.Contains(u.last, g) }), u.earlier...)
+		kept := append(slices.DeleteFunc(slices.Clone(s.history), func(g gtid.ID) bool { return slices.Contains(u.last, g) }), u.earlier...)
 		// The server finishes a compound statement even if we die.
 		err = s.do(ctx, "reset the binary log", "IF @@gtid_binlog_state=? THEN RESET MASTER; SET GLOBAL gtid_binlog_state=?; END IF",
-			r["state"], kept.upTo(farthest(s.slavePos, kept)).String())
+			r["state"], kept.UpTo(gtid.Farthest(s.slavePos, kept)).String())
 	}
 	if resume {
 		_ = s.exec(ctx, "START SLAVE SQL_THREAD") // status shows one that stays stopped
@@ -49,17 +51,17 @@ func (l servers) forgive(ctx context.Context) {
 // its binary logs.
 func (l servers) awaitReplicas(ctx context.Context, s *server) {
 	behind := l.usable().without(s).where(func(other *server) bool {
-		return other.source.applying && !other.broken() && other.reach().behind(s.slavePos) == 0
+		return other.source.applying && !other.broken() && other.reach().Behind(s.slavePos) == 0
 	})
 	_ = poll(ctx, pauseLimit, func() (bool, error) { // one that stays behind needs a clone if s is promoted
-		return !slices.ContainsFunc(behind, func(other *server) bool { return other.look(ctx) == nil && other.applied.behind(s.slavePos) > 0 }), nil
+		return !slices.ContainsFunc(behind, func(other *server) bool { return other.look(ctx) == nil && other.applied.Behind(s.slavePos) > 0 }), nil
 	})
 }
 
 // onlyUpkeep returns the maintenance statements of s if they are its only transactions that the primary p lacks, or
 // else nil.
 func (s *server) onlyUpkeep(ctx context.Context, p *server) *upkeep {
-	if own := s.own(s.shared(p)); len(own) == 0 || slices.ContainsFunc(own, func(g gtid) bool { return !s.wrote(g) }) {
+	if own := s.own(s.shared(p)); len(own) == 0 || slices.ContainsFunc(own, func(g gtid.ID) bool { return !s.wrote(g) }) {
 		return nil
 	}
 	return s.dialect.findUpkeep(ctx, s, p, logMark{})
@@ -80,9 +82,9 @@ func (s *server) forgiveFor(ctx context.Context, p *server) error {
 
 // needLogsOf reports whether a working replica is behind a position that s has. If s reset its binary logs and were then
 // promoted, that replica could not follow s.
-func (l servers) needLogsOf(s *server, position gtids) bool {
+func (l servers) needLogsOf(s *server, position gtid.List) bool {
 	return slices.ContainsFunc(l.usable().without(s), func(other *server) bool {
-		return other.source.running() && !other.broken() && other.applied.behind(position) > 0
+		return other.source.running() && !other.broken() && other.applied.Behind(position) > 0
 	})
 }
 
@@ -92,7 +94,7 @@ type upkeepWatch struct {
 	mark    logMark
 	checked string // the GTID position at which found was determined
 	found   *upkeep
-	reached gtids // what the replica had applied then; MySQL goes on applying, so others may never be level with it
+	reached gtid.List // what the replica had applied then; MySQL goes on applying, so others may never be level with it
 }
 
 func (w *upkeepWatch) update(ctx context.Context, s *server) {
@@ -105,7 +107,7 @@ func (w *upkeepWatch) update(ctx context.Context, s *server) {
 			short, cancel := context.WithTimeout(ctx, answerTimeout)
 			defer cancel()
 			if r, err := s.one(short, s.spell("SHOW MASTER STATUS")); err == nil && s.look(ctx) == nil && !s.errant() {
-				*w = upkeepWatch{mark: logMark{r["File"], r.number("Position"), s.history}}
+				*w = upkeepWatch{mark: logMark{r["File"], r.Uint("Position"), s.history}}
 			}
 		})
 		return

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
@@ -36,7 +37,7 @@ func (c *Cluster) beat(ctx context.Context) {
 	for last := time.Now(); sleep.For(ctx, beatEvery) == nil; {
 		passed := min(time.Since(last), 2*beatEvery) // a pause must not look like lag
 		last = time.Now()
-		if isError(h.beat(ctx, db, passed), errTooManyConnections) { // status reports the other errors
+		if sqlconn.IsError(h.beat(ctx, db, passed), sqlconn.CodeTooManyConnections) { // status reports the other errors
 			_ = h.beat(ctx, spare, passed)
 		}
 	}

@@ -10,12 +10,14 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
 // An image describes an SQL dump of all data of a server.
 type image struct {
-	position gtids
+	position gtid.List
 	lacksXA  bool // an XA transaction may have been prepared, whose rows are before the position but not in the dump
 	manifest compare.Manifest
 	exact    bool // the dump fails if a load would not give the same data
@@ -85,10 +87,10 @@ type comparer struct{ *session }
 // scanLimit ends a query to a server that has frozen. A checksum of a large table takes long.
 const scanLimit = 12 * time.Hour
 
-func (c comparer) Query(ctx context.Context, query string, args ...any) (rows []compare.Row, err error) {
+func (c comparer) Query(ctx context.Context, query string, args ...any) (rows []sqlconn.Row, err error) {
 	ctx, cancel := context.WithTimeout(ctx, scanLimit)
 	defer cancel()
-	err = c.each(ctx, func(r row) { rows = append(rows, r) }, query, args...)
+	err = c.each(ctx, func(r sqlconn.Row) { rows = append(rows, r) }, query, args...)
 	return rows, err
 }
 

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
 // Each row changes a healthy pair between two looks, stallLimit apart.
@@ -24,7 +26,7 @@ func TestReplicaThatStandsStill(t *testing.T) {
 		{
 			"it knows a domain that the primary never had", func(_, _ *server) {},
 			func(_, r *server) {
-				r.source.received = gtids{{domain: 0, server: 1, seq: 100}, {domain: 7, server: 9, seq: 5}}
+				r.source.received = gtid.List{{Domain: 0, Server: 1, Seq: 100}, {Domain: 7, Server: 9, Seq: 5}}
 			}, "protected []",
 		},
 	} {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
@@ -58,17 +59,17 @@ func (s *server) dropDatabase(ctx context.Context, name string) error {
 	const errNotEmpty = 1010
 	was, err := s.one(ctx, "SELECT default_collation_name c FROM information_schema.schemata WHERE schema_name=?", name)
 	if err == nil {
-		err = s.do(ctx, "drop the old data", "SET foreign_key_checks=0; DROP DATABASE "+quoteName(name))
+		err = s.do(ctx, "drop the old data", "SET foreign_key_checks=0; DROP DATABASE "+sqlconn.QuoteName(name))
 	}
-	if isError(err, errNotEmpty) {
-		return s.do(ctx, "keep the database", "ALTER DATABASE "+quoteName(name)+" COLLATE "+quoteName(was["c"]))
+	if sqlconn.IsError(err, errNotEmpty) {
+		return s.do(ctx, "keep the database", "ALTER DATABASE "+sqlconn.QuoteName(name)+" COLLATE "+sqlconn.QuoteName(was["c"]))
 	}
 	return err
 }
 
 func (mariaDB) readLogins(ctx context.Context, c *Cluster) (func(context.Context) error, error) {
 	account, err := c.self.one(ctx, "SELECT Host, User, Priv FROM mysql.global_priv WHERE CONCAT(User, '@', Host)=CURRENT_USER()")
-	if isError(err, errNoTable) { // a load was killed
+	if sqlconn.IsError(err, sqlconn.CodeNoTable) { // a load was killed
 		err = nil
 	}
 	return func(ctx context.Context) error { return c.loadAccounts(ctx, account) }, err
@@ -76,7 +77,7 @@ func (mariaDB) readLogins(ctx context.Context, c *Cluster) (func(context.Context
 
 // lockedOut reports whether Drover can't log in with the loaded accounts. If so, it tells the operator that its account
 // keeps the old password.
-func (c *Cluster) lockedOut(ctx context.Context, account row) bool {
+func (c *Cluster) lockedOut(ctx context.Context, account sqlconn.Row) bool {
 	session, _, err := c.config.dialLocal(ctx)
 	if err == nil {
 		session.close()
@@ -90,7 +91,7 @@ func (c *Cluster) lockedOut(ctx context.Context, account row) bool {
 
 // loadAccounts runs FLUSH PRIVILEGES, so that the accounts loaded from a dump take effect. If Drover then can't log in, it
 // restores its login's old row of mysql.global_priv (account), and with it the old password.
-func (c *Cluster) loadAccounts(ctx context.Context, account row) error {
+func (c *Cluster) loadAccounts(ctx context.Context, account sqlconn.Row) error {
 	s := c.self
 	if err := s.do(ctx, "load the accounts", "FLUSH LOCAL PRIVILEGES"); err != nil {
 		return err
@@ -121,7 +122,7 @@ func (c *Cluster) load(ctx context.Context, dump func(io.Writer) error, options 
 	if err := c.self.do(ctx, "allow long rows and all functions", set, 1<<30, 1, "dynamic"); err != nil {
 		return err
 	}
-	defer c.self.exec(context.WithoutCancel(ctx), set, limit.number("bytes"), limit.number("trust"), limit["format"]) //nolint:errcheck // a restart sets them back too
+	defer c.self.exec(context.WithoutCancel(ctx), set, limit.Uint("bytes"), limit.Uint("trust"), limit["format"]) //nolint:errcheck // a restart sets them back too
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	r, w := io.Pipe()

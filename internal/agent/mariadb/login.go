@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
@@ -32,7 +33,7 @@ func (c *Config) dialLocal(ctx context.Context) (*session, login, error) {
 		return nil, login{}, loginError{err}
 	}
 	s, err := dial(ctx, "unix", c.Socket, l.user, l.password)
-	if !isDenied(err) {
+	if !sqlconn.IsDenied(err) {
 		return s, l, err
 	}
 	if c.DefaultsFile != "" && l.password == "" {
@@ -45,7 +46,7 @@ func (c *Config) dialLocal(ctx context.Context) (*session, login, error) {
 	for i, file := range clientFiles() {
 		switch l, err := readLogin(ctx, file, c.User); {
 		case err == nil && l.password != "":
-			if s, err := dial(ctx, "unix", c.Socket, l.user, l.password); err == nil || !isDenied(err) && ctx.Err() == nil {
+			if s, err := dial(ctx, "unix", c.Socket, l.user, l.password); err == nil || !sqlconn.IsDenied(err) && ctx.Err() == nil {
 				return s, l, err
 			}
 		case err != nil && i == 0 && !errors.Is(err, os.ErrNotExist):

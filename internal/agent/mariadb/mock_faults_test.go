@@ -12,6 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/glob"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -20,8 +22,8 @@ import (
 var faults = map[string]func(*mock){
 	"dies":               func(m *mock) { m.down, m.dialErr = true, errors.New("connection refused") },
 	"is silent":          func(m *mock) { m.dialErr = context.DeadlineExceeded }, // only to Drover
-	"has another secret": func(m *mock) { m.dialErr = &mysql.MySQLError{Number: errAccessDenied} },
-	"is full":            func(m *mock) { m.dialErr = &mysql.MySQLError{Number: errTooManyConnections, Message: "full"} },
+	"has another secret": func(m *mock) { m.dialErr = &mysql.MySQLError{Number: sqlconn.CodeAccessDenied} },
+	"is full":            func(m *mock) { m.dialErr = &mysql.MySQLError{Number: sqlconn.CodeTooManyConnections, Message: "full"} },
 	"locks the account":  func(m *mock) { m.dialErr = &mysql.MySQLError{Number: 4151, Message: "locked"} },
 	"is unused": func(m *mock) {
 		m.site.Unused = wire.Unused{{Server: m.Name, Reason: "it is disabled", Advice: "enable it"}}
@@ -55,7 +57,7 @@ var faults = map[string]func(*mock){
 		m.insert()
 	},
 	"imports a domain": func(m *mock) {
-		g := gtids{{domain: 7, server: 9, seq: 1}}
+		g := gtid.List{{Domain: 7, Server: 9, Seq: 1}}
 		m.history, m.applied = slices.Concat(m.history, g), slices.Concat(m.applied, g)
 	},
 	"protects": func(m *mock) { m.semiSync, m.record.alone = true, notAlone; m.beat() },
@@ -110,7 +112,9 @@ var faults = map[string]func(*mock){
 	"later epoch":  func(m *mock) { m.site.propose(6, 1, arbiter.Open) },
 }
 
-func answers(query string, rows []row) func(*mock) { return func(m *mock) { m.answers[query] = rows } }
+func answers(query string, rows []sqlconn.Row) func(*mock) {
+	return func(m *mock) { m.answers[query] = rows }
+}
 
 // inject runs one step of a story: "[SERVER] FAULT", "SERVER FAULT at SQL", "SERVER FAULT after TIME" or "SERVER refuses SQL".
 func (s *site) inject(step string) {

@@ -4,22 +4,24 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // query answers a SELECT or a SHOW. A query that it does not know finds no rows.
-func (m *mock) query(text string) (rows []row) {
+func (m *mock) query(text string) (rows []sqlconn.Row) {
 	has := func(part string) bool { return strings.Contains(text, part) }
 	switch s, r := m.source, m.record; {
 	case has("SHOW SLAVE STATUS") && s.host != "":
 		return result("Master_Host", s.host, "Master_Port", s.port, "Master_Server_Id", s.id, "Gtid_IO_Pos", s.received,
 			"Slave_IO_Running", s.io, "Slave_SQL_Running", when(s.applying, "Yes"), "Using_Gtid", when(s.byGTID, "Slave_Pos"),
 			"Last_IO_Errno", s.ioErrno, "Last_SQL_Error", s.sqlError, "Replicate_Do_DB", s.filter,
-			"Read_Master_Log_Pos", s.received.last(0), "Exec_Master_Log_Pos", m.slavePos.last(0))
+			"Read_Master_Log_Pos", s.received.LastSeq(0), "Exec_Master_Log_Pos", m.slavePos.LastSeq(0))
 	case has("@@gtid_binlog_state"):
 		return result("id", m.id, "writable", when(m.writable, "1"), "semi", when(m.semiSync, "1"), "witness", when(m.witness, "1"),
 			"binlog", m.applied, "slave", m.slavePos, "state", m.history, "cloning", when(m.cloning, "1"))
 	case has("SHOW GLOBAL STATUS"):
-		return pairs("Variable_name", "Value", row{
+		return pairs("Variable_name", "Value", sqlconn.Row{
 			"Rpl_semi_sync_master_status": when(m.semiSync, "ON"), "Rpl_semi_sync_master_clients": fmt.Sprint(m.clients()),
 			"Rpl_semi_sync_slave_status": when(m.acking, "ON"), "Rpl_semi_sync_master_wait_sessions": when(m.waiting, "1"),
 		})
@@ -28,7 +30,7 @@ func (m *mock) query(text string) (rows []row) {
 	case has("FROM drover.state"):
 		return result("epoch", r.epoch, "name", r.name, "server_id", r.serverID, "alone", r.alone, "fork", r.fork, "ms", r.heartbeat.Milliseconds())
 	case has("FROM drover.notes"):
-		return append(pairs("name", "value", r.notes), row{"name": strandedNote, "value": when(m.marked, "1")})
+		return append(pairs("name", "value", r.notes), sqlconn.Row{"name": strandedNote, "value": when(m.marked, "1")})
 	case has("SELECT host FROM"):
 		for _, peer := range m.site.mocks {
 			rows = append(rows, result("host", peer.Address)...)
@@ -60,16 +62,16 @@ func (m *mock) query(text string) (rows []row) {
 	return rows
 }
 
-func (m *mock) events(query string) []row {
+func (m *mock) events(query string) []sqlconn.Row {
 	values := literals(query)
-	file := m.logs[values.number("0")]
+	file := m.logs[values.Uint("0")]
 	switch {
 	case strings.HasSuffix(query, "LIMIT 1, 1"):
 		return file[1:2]
 	case strings.HasSuffix(query, "LIMIT 3"):
 		return file[:min(3, len(file))]
 	}
-	file = slices.DeleteFunc(slices.Clone(file), func(event row) bool { return event.number("Pos") < values.number("1") })
+	file = slices.DeleteFunc(slices.Clone(file), func(event sqlconn.Row) bool { return event.Uint("Pos") < values.Uint("1") })
 	if strings.Contains(query, "GTID_POS") {
 		return file[:1]
 	}
@@ -77,17 +79,17 @@ func (m *mock) events(query string) []row {
 }
 
 // result returns one row. Its arguments are column names and values in turn.
-func result(columns ...any) []row {
-	r := row{}
+func result(columns ...any) []sqlconn.Row {
+	r := sqlconn.Row{}
 	for pair := range slices.Chunk(columns, 2) {
 		r[fmt.Sprint(pair[0])] = fmt.Sprint(pair[1])
 	}
-	return []row{r}
+	return []sqlconn.Row{r}
 }
 
-func pairs(key, value string, all map[string]string) (rows []row) {
+func pairs(key, value string, all map[string]string) (rows []sqlconn.Row) {
 	for k, v := range all {
-		rows = append(rows, row{key: k, value: v})
+		rows = append(rows, sqlconn.Row{key: k, value: v})
 	}
 	return rows
 }

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A mock models the replication of one MariaDB server, with the traps of docs/design/database.md. It has one GTID
@@ -15,13 +18,13 @@ type mock struct {
 	facts
 	site *site
 
-	relay     facts   // of its source, as far as it has received
-	logs      [][]row // binary logs, named by their index; they have only its own transactions
-	variables row
-	strangers []row             // semi-sync replicas outside the cluster, as the process list shows them
-	answers   map[string][]row  // by a part of the query
-	triggers  map[string]func() // each runs once, before the first request that contains its key
-	refuses   string            // a part of the statements that fail
+	relay     facts           // of its source, as far as it has received
+	logs      [][]sqlconn.Row // binary logs, named by their index; they have only its own transactions
+	variables sqlconn.Row
+	strangers []sqlconn.Row            // semi-sync replicas outside the cluster, as the process list shows them
+	answers   map[string][]sqlconn.Row // by a part of the query
+	triggers  map[string]func()        // each runs once, before the first request that contains its key
+	refuses   string                   // a part of the statements that fail
 	dialErr   error
 	beatAt    time.Time
 
@@ -50,15 +53,15 @@ func (m *mock) log(kind, info string) {
 		m.logs = append(m.logs, nil)
 	}
 	file := &m.logs[len(m.logs)-1]
-	*file = append(*file, row{"Pos": fmt.Sprint(firstEvent + len(*file)), "Event_type": kind, "Info": info, "position": m.applied.String()})
+	*file = append(*file, sqlconn.Row{"Pos": fmt.Sprint(firstEvent + len(*file)), "Event_type": kind, "Info": info, "position": m.applied.String()})
 }
 
 // commit logs a transaction with one event.
 func (m *mock) commit(kind, info string) {
-	next := gtids{{server: m.id, seq: m.applied.last(0) + 1}}
+	next := gtid.List{{Server: m.id, Seq: m.applied.LastSeq(0) + 1}}
 	m.log("Gtid", "GTID "+next.String())
 	m.log(kind, info)
-	m.history, m.applied = append(next.lacks(m.history), next...), next
+	m.history, m.applied = append(next.Lacks(m.history), next...), next
 }
 
 func (m *mock) beat() {
@@ -91,19 +94,19 @@ func (m *mock) replicate() {
 	case m.source.io == "No":
 	case p.down:
 		m.source.io = "Connecting"
-	case p.expired && m.slavePos.behind(p.slavePos) > 0:
-		m.source.io, m.source.ioErrno = "No", errBinlogGone
-	case !m.stalled && m.source.received.behind(p.applied) > 0:
+	case p.expired && m.slavePos.Behind(p.slavePos) > 0:
+		m.source.io, m.source.ioErrno = "No", sqlconn.CodeBinlogGone
+	case !m.stalled && m.source.received.Behind(p.applied) > 0:
 		m.relay, m.source.received, p.waiting = p.facts, p.applied, p.waiting && !m.acking
 		fallthrough
 	default:
 		m.source.io, m.source.id = "Yes", p.id
 	}
 	switch {
-	case !m.source.applying || m.lagging || m.slavePos.behind(m.source.received) == 0:
+	case !m.source.applying || m.lagging || m.slavePos.Behind(m.source.received) == 0:
 	case m.source.sqlError == "Duplicate entry":
 		m.source.applying = false
-	case m.slavePos.behind(m.applied) > 0:
+	case m.slavePos.Behind(m.applied) > 0:
 		m.source.applying, m.source.sqlError = false, "out-of-order sequence number"
 	default:
 		m.history, m.applied, m.slavePos, m.record, m.source.sqlError = m.relay.history, m.relay.applied, m.relay.applied, m.relay.record, ""
@@ -147,6 +150,6 @@ func (m *mock) String() string {
 	add("sql-stopped", p != nil && !m.source.applying)
 	add("stranded", m.marked)
 	add("cloned", m.loaded)
-	add("behind", !m.history.has(m.site.confirmed)) // on a writable primary, that commit is lost
+	add("behind", !m.history.Has(m.site.confirmed)) // on a writable primary, that commit is lost
 	return strings.Join(words, " ")
 }

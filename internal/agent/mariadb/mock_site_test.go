@@ -17,6 +17,9 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
+	"github.com/drover-lvs/drover/internal/net/sqlconn/sqltest"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -29,8 +32,8 @@ type site struct {
 
 	mu        sync.Mutex // guards the mocks and the fields below
 	mocks     []*mock
-	confirmed gtid   // the last commit that an application has seen succeed
-	dumped    record // in the last dump
+	confirmed gtid.ID // the last commit that an application has seen succeed
+	dumped    record  // in the last dump
 }
 
 // isolate returns a configuration that reaches nothing of this machine. MariaDB's client programs succeed and do nothing.
@@ -55,7 +58,7 @@ func newSite(t *testing.T, config Config, layout string) *site {
 	var self, n int
 	_, err := fmt.Sscanf(layout, "db%d of %d", &self, &n)
 	must.NoError(t, err)
-	s, l := &site{t: t, confirmed: gtid{server: 1, seq: 100}}, healthy(n)
+	s, l := &site{t: t, confirmed: gtid.ID{Server: 1, Seq: 100}}, healthy(n)
 	for i := range l { // only the local server has an address of this machine, 127.0.0.1
 		l[i].Address = netip.AddrFrom4([4]byte{127, 0, byte(i + 1 - self), 1})
 	}
@@ -85,11 +88,11 @@ func (m *mock) setUp(known ackers) {
 	}
 	m.note(ackersNote, encode(known))
 	m.log("Gtid_list", m.history.String())
-	m.variables = row{"server_id": fmt.Sprint(m.id), "log_bin_basename": "bin", "relay_log_basename": "relay", "skip_name_resolve": "ON"}
+	m.variables = sqlconn.Row{"server_id": fmt.Sprint(m.id), "log_bin_basename": "bin", "relay_log_basename": "relay", "skip_name_resolve": "ON"}
 	for _, s := range (mariaDB{}).settings(m.site.Cluster, m.variables) {
 		m.variables[s.name] = s.value
 	}
-	m.answers = map[string][]row{
+	m.answers = map[string][]sqlconn.Row{
 		"@@version": result("version", "10.11.9-MariaDB"), "GET_LOCK": result("locked", 1), "IS_FREE_LOCK": result("free", 1),
 		"COUNT(*) n": result("n", 0), "schema_name name": result("name", "shop"),
 	}
@@ -125,7 +128,7 @@ func (s *site) dial(ctx context.Context, address string) (net.Conn, error) {
 		return nil, err
 	}
 	client, server := net.Pipe()
-	go serveSQL(server, &s.trips, m.answer)
+	go sqltest.Serve(server, &s.trips, m.answer)
 	return client, nil
 }
 

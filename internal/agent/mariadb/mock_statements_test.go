@@ -7,10 +7,13 @@ import (
 	"strings"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // answer runs the statements of one request.
-func (m *mock) answer(request string) (rows []row, err error) {
+func (m *mock) answer(request string) (rows []sqlconn.Row, err error) {
 	m.site.mu.Lock()
 	defer m.site.mu.Unlock()
 	for part, fault := range m.triggers {
@@ -25,9 +28,9 @@ func (m *mock) answer(request string) (rows []row, err error) {
 	case m.down:
 		return nil, io.EOF
 	case m.refuses != "" && strings.Contains(request, m.refuses), m.waiting && strings.Contains(request, "read_only=1"):
-		return nil, &mysql.MySQLError{Number: errLockWait}
+		return nil, &mysql.MySQLError{Number: sqlconn.CodeLockWait}
 	case m.record.notes == nil && strings.HasSuffix(request, "FROM drover.notes"):
-		return nil, &mysql.MySQLError{Number: errNoTable}
+		return nil, &mysql.MySQLError{Number: sqlconn.CodeNoTable}
 	case strings.HasPrefix(request, "SELECT"), strings.HasPrefix(request, "SHOW"), request == "XA RECOVER":
 		return m.query(request), nil
 	case m.source.applying && strings.HasPrefix(request, "CHANGE MASTER"):
@@ -50,8 +53,8 @@ var (
 )
 
 // literals returns the strings and numbers of a statement, under the names "0", "1" and so on.
-func literals(statement string) row {
-	all := row{}
+func literals(statement string) sqlconn.Row {
+	all := sqlconn.Row{}
 	for i, text := range literal.FindAllString(statement, -1) {
 		all[fmt.Sprint(i)] = strings.NewReplacer(`\\`, `\`, `\`, "").Replace(strings.Trim(text, "'"))
 	}
@@ -78,15 +81,15 @@ func (m *mock) execute(statement string, logged bool) {
 		m.source.byGTID = false
 	case has("CHANGE MASTER TO master_password"): // START SLAVE drops the relay log
 	case has("CHANGE MASTER"):
-		m.source = source{host: values["0"], port: int(values.number("1")), io: "No", byGTID: true}
+		m.source = source{host: values["0"], port: int(values.Uint("1")), io: "No", byGTID: true}
 	case has("RESET MASTER"):
-		m.history, m.applied, m.logs = nil, nil, [][]row{nil}
+		m.history, m.applied, m.logs = nil, nil, [][]sqlconn.Row{nil}
 	case has("REPLACE INTO drover.state"):
 		r := &m.record
-		r.epoch, r.name, r.serverID = values.number("2"), values["3"], uint32(values.number("4"))
-		r.alone, r.fork = aloneMode(values.number("5")), set(m.site.t, values["6"])
+		r.epoch, r.name, r.serverID = values.Uint("2"), values["3"], uint32(values.Uint("4"))
+		r.alone, r.fork = aloneMode(values.Uint("5")), set(m.site.t, values["6"])
 	case has("UPDATE drover.state"):
-		m.record.alone = aloneMode(values.number("0"))
+		m.record.alone = aloneMode(values.Uint("0"))
 	case has("'stranded'") && !logged:
 		m.marked = has("REPLACE")
 	case has("CREATE TABLE IF NOT EXISTS drover.notes") && m.record.notes == nil:
@@ -112,7 +115,7 @@ func (m *mock) assign(variable, value string) {
 		m.slavePos = set(m.site.t, value)
 	case "gtid_binlog_state":
 		m.history = set(m.site.t, value)
-		m.applied = farthest(m.history)
+		m.applied = gtid.Farthest(m.history)
 		m.log("Gtid_list", value)
 	}
 }

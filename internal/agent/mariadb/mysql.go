@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -43,7 +45,7 @@ func (m mySQL) spell(text string) string { return m.words.Replace(text) }
 
 func (mySQL) confirmsAtShutdown() bool { return true }
 
-// errSourceBinlogGone is the number under which a MySQL replica reports its source's errBinlogGone.
+// errSourceBinlogGone is the number under which a MySQL replica reports its source's sqlconn.CodeBinlogGone.
 const errSourceBinlogGone = 13114
 
 func (mySQL) readFacts(ctx context.Context, s *session) (f facts, err error) {
@@ -51,9 +53,9 @@ func (mySQL) readFacts(ctx context.Context, s *session) (f facts, err error) {
 	if err != nil {
 		return facts{}, err
 	}
-	received, err1 := parseGTIDs(r["Retrieved_Gtid_Set"])
+	received, err1 := gtid.Parse(r["Retrieved_Gtid_Set"])
 	if f.source = newSource(r, received, r["Auto_Position"] == "1"); f.source.ioErrno == errSourceBinlogGone {
-		f.source.ioErrno = errBinlogGone
+		f.source.ioErrno = sqlconn.CodeBinlogGone
 	}
 	if strings.HasPrefix(f.source.sqlError, "Coordinator stopped") { // which says only that a worker has failed
 		worker, _ := s.one(ctx, "SELECT MAX(last_error_message) text FROM performance_schema.replication_applier_status_by_worker")
@@ -63,7 +65,7 @@ func (mySQL) readFacts(ctx context.Context, s *session) (f facts, err error) {
 		@@global.gtid_owned owned, @@global.gtid_purged purged, @@ssl_cert tls,
 		(SELECT COUNT(*) FROM information_schema.schemata WHERE schema_name=?) cloning`
 	v, err := s.one(ctx, query+", @@rpl_semi_sync_source_enabled semi, @@rpl_semi_sync_replica_enabled AND NOT "+withdrawn+" witness", cloningMark)
-	if isError(err, errUnknownVariable) { // init has yet to load the plugins
+	if sqlconn.IsError(err, sqlconn.CodeUnknownVariable) { // init has yet to load the plugins
 		v, err = s.one(ctx, query, cloningMark)
 	}
 	if err != nil {
@@ -71,11 +73,11 @@ func (mySQL) readFacts(ctx context.Context, s *session) (f facts, err error) {
 	}
 	// A commit moves from gtid_owned to gtid_executed, so this order misses none.
 	executed, err2 := s.executed(ctx)
-	purged, err3 := parseGTIDs(v["purged"])
+	purged, err3 := gtid.Parse(v["purged"])
 	if err := errors.Join(err1, err2, err3, f.readSemiSync(ctx, s, v)); err != nil {
 		return facts{}, err
 	}
-	f.id, f.uuid, f.writable, f.cloning = uint32(v.number("id")), v["uuid"], v["closed"] == "0", v["cloning"] == "1"
+	f.id, f.uuid, f.writable, f.cloning = uint32(v.Uint("id")), v["uuid"], v["closed"] == "0", v["cloning"] == "1"
 	f.ajar, f.anonymous, f.encrypts, f.purged = !f.writable && v["sealed"] == "0", v["mode"] != "ON", v["tls"] != "", purged
 	if !f.cloning {
 		if f.record, err = readRecord(ctx, s); err != nil {
@@ -85,12 +87,12 @@ func (mySQL) readFacts(ctx context.Context, s *session) (f facts, err error) {
 	return f, f.setPosition(executed, v["owned"])
 }
 
-func (s *session) executed(ctx context.Context) (gtids, error) {
+func (s *session) executed(ctx context.Context) (gtid.List, error) {
 	r, err := s.one(ctx, "SELECT @@global.gtid_executed executed")
 	if err != nil {
 		return nil, err
 	}
-	return parseGTIDs(r["executed"])
+	return gtid.Parse(r["executed"])
 }
 
 var ownerPattern = lazy.Compile(`#\d+`)
@@ -99,13 +101,13 @@ var ownerPattern = lazy.Compile(`#\d+`)
 //
 // A commit that waits for a replica is in the binary log, and a restart completes it, but MySQL lists it only as owned. A
 // replica's own transactions are legitimate only if its primary had them when it was promoted.
-func (f *facts) setPosition(executed gtids, owned string) error {
+func (f *facts) setPosition(executed gtid.List, owned string) error {
 	if f.anonymous || f.source.host != "" {
 		owned = ""
 	}
-	pending, err := parseGTIDs(ownerPattern.ReplaceAllString(owned, ""))
-	f.history = farthest(executed, f.written(pending))
-	f.applied, f.slavePos = f.history, f.record.fork.lacks(f.written(f.history)).lacks(f.history)
+	pending, err := gtid.Parse(ownerPattern.ReplaceAllString(owned, ""))
+	f.history = gtid.Farthest(executed, f.written(pending))
+	f.applied, f.slavePos = f.history, f.record.fork.Lacks(f.written(f.history)).Lacks(f.history)
 	return err
 }
 

@@ -5,6 +5,9 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A MySQL replica with transactions of its own goes on applying the primary's. So the searches here select transactions by
@@ -12,13 +15,13 @@ import (
 
 // scan calls visit with each event of the wanted transactions, apart from their GTID events. n counts those transactions
 // from 1. scan returns the files that it has read, or nil unless the binary logs of s have all the transactions, undamaged.
-func (mySQL) scan(ctx context.Context, s *server, wanted gtids, mark logMark, visit func(n int, event row)) []string {
+func (mySQL) scan(ctx context.Context, s *server, wanted gtid.List, mark logMark, visit func(n int, event sqlconn.Row)) []string {
 	files, err := s.column(ctx, "Log_name", "SHOW BINARY LOGS")
 	if err != nil {
 		return nil
 	}
 	first := slices.Index(files, mark.file)
-	if first < 0 || mark.history.behind(wanted) < wanted.count() {
+	if first < 0 || mark.history.Behind(wanted) < wanted.Count() {
 		first, mark.offset = s.lastLogBefore(ctx, files, wanted), firstEvent
 	}
 	if first < 0 {
@@ -26,12 +29,12 @@ func (mySQL) scan(ctx context.Context, s *server, wanted gtids, mark logMark, vi
 	}
 	n, selected := 0, false
 	for _, file := range files[first:] {
-		err := s.each(ctx, func(event row) {
+		err := s.each(ctx, func(event sqlconn.Row) {
 			switch kind := event["Event_type"]; {
 			case strings.HasPrefix(kind, "Gtid"):
 				_, name, _ := strings.Cut(strings.TrimSuffix(event["Info"], "'"), "'")
-				g, _ := parseGTIDs(name) // if it can't be read, the count below is short
-				if selected = len(g) > 0 && wanted.behind(g) == 0; selected {
+				g, _ := gtid.Parse(name) // if it can't be read, the count below is short
+				if selected = len(g) > 0 && wanted.Behind(g) == 0; selected {
 					n++
 				}
 			case kind == "Anonymous_Gtid", kind == "Rotate", kind == "Stop", kind == "Format_desc":
@@ -45,29 +48,29 @@ func (mySQL) scan(ctx context.Context, s *server, wanted gtids, mark logMark, vi
 		}
 		mark.offset = firstEvent
 	}
-	if uint64(n) != wanted.count() {
+	if uint64(n) != wanted.Count() {
 		return nil
 	}
 	return files[first:]
 }
 
 // lastLogBefore returns the index of the newest binary log that begins before all wanted transactions, or -1.
-func (s *server) lastLogBefore(ctx context.Context, files []string, wanted gtids) int {
+func (s *server) lastLogBefore(ctx context.Context, files []string, wanted gtid.List) int {
 	for i, file := range slices.Backward(files) {
 		r, err := s.one(ctx, "SHOW BINLOG EVENTS IN ? LIMIT 1, 1", file)
 		if err != nil || r["Event_type"] != "Previous_gtids" {
 			return -1
 		}
-		if before, err := parseGTIDs(r["Info"]); err == nil && before.behind(wanted) == wanted.count() {
+		if before, err := gtid.Parse(r["Info"]); err == nil && before.Behind(wanted) == wanted.Count() {
 			return i
 		}
 	}
 	return -1
 }
 
-func (m mySQL) findTail(ctx context.Context, s *server, shared gtids) (tail, error) {
+func (m mySQL) findTail(ctx context.Context, s *server, shared gtid.List) (tail, error) {
 	t, counted := tail{own: s.own(shared)}, 0
-	t.files = m.scan(ctx, s, t.own, logMark{}, func(n int, event row) {
+	t.files = m.scan(ctx, s, t.own, logMark{}, func(n int, event sqlconn.Row) {
 		if n != counted && changesData(event) {
 			t.transactions, counted = t.transactions+1, n
 		}
@@ -79,7 +82,7 @@ func (m mySQL) findTail(ctx context.Context, s *server, shared gtids) (tail, err
 }
 
 // changesData reports whether an event of SHOW BINLOG EVENTS may change more than the heartbeat.
-func changesData(event row) bool {
+func changesData(event sqlconn.Row) bool {
 	switch kind := event["Event_type"]; kind {
 	case "Query":
 		return event["Info"] != "BEGIN" && event["Info"] != "COMMIT"
@@ -96,7 +99,7 @@ func (mySQL) saveTail(ctx context.Context, c *Cluster, t tail, w io.Writer) erro
 		"--read-from-remote-server", "--to-last-log", "--verbose", "--skip-gtids", "--include-gtids="+t.own.String(), t.files[0])
 }
 
-func (m mySQL) rewind(ctx context.Context, s *server, t tail, _ gtids) error {
+func (m mySQL) rewind(ctx context.Context, s *server, t tail, _ gtid.List) error {
 	if err := s.detach(ctx); err != nil {
 		return err
 	}
@@ -105,7 +108,7 @@ func (m mySQL) rewind(ctx context.Context, s *server, t tail, _ gtids) error {
 
 // forget removes transactions from the history of s, whose SQL thread is stopped. MySQL can only empty the history and set
 // it again, so the database cloningMark guards the time in between.
-func (m mySQL) forget(ctx context.Context, s *server, own gtids) error {
+func (m mySQL) forget(ctx context.Context, s *server, own gtid.List) error {
 	if err := s.write(ctx, "reset the binary log", "CREATE DATABASE IF NOT EXISTS "+cloningMark); err != nil {
 		return err
 	}
@@ -113,20 +116,20 @@ func (m mySQL) forget(ctx context.Context, s *server, own gtids) error {
 	if err != nil {
 		return err
 	}
-	return m.setHistory(ctx, s, nil, own.lacks(executed))
+	return m.setHistory(ctx, s, nil, own.Lacks(executed))
 }
 
-func (m mySQL) setHistory(ctx context.Context, s *server, _, position gtids) error {
+func (m mySQL) setHistory(ctx context.Context, s *server, _, position gtid.List) error {
 	return s.write(ctx, "set its position", m.spell("RESET MASTER; SET GLOBAL gtid_purged=?; DROP DATABASE "+cloningMark), position.String())
 }
 
 func (m mySQL) findUpkeep(ctx context.Context, s, p *server, mark logMark) *upkeep {
-	own := s.slavePos.lacks(s.history)
+	own := s.slavePos.Lacks(s.history)
 	if p != nil {
 		own = s.own(s.shared(p))
 	}
 	harmless := len(own) > 0 && s.source.host != ""
-	if !harmless || m.scan(ctx, s, own, mark, func(_ int, event row) {
+	if !harmless || m.scan(ctx, s, own, mark, func(_ int, event sqlconn.Row) {
 		harmless = harmless && (!changesData(event) && event["Event_type"] != "Table_map" || event["Event_type"] == "Query" && upkeepPattern.MatchString(event["Info"]))
 	}) == nil || !harmless {
 		return nil
@@ -141,7 +144,7 @@ func (m mySQL) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 	}
 	err := s.look(ctx)
 	// Later transactions of its own would be left without the binary log that shows them.
-	if err == nil && s.slavePos.lacks(s.history).String() == u.last.String() {
+	if err == nil && s.slavePos.Lacks(s.history).String() == u.last.String() {
 		err = m.forget(ctx, s, u.last)
 	}
 	if resume && err == nil {

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -55,7 +57,7 @@ func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.W
 		}, databases)...)
 	}
 	err := c.aside(ctx, s, func(reader *server) error {
-		var tables []row
+		var tables []sqlconn.Row
 		err := c.aside(ctx, s, func(freezer *server) (err error) {
 			if err := freezer.freeze(ctx); err != nil {
 				return err
@@ -128,7 +130,7 @@ func (s *server) freeze(ctx context.Context) error {
 			return false, err
 		}
 		err = s.exec(ctx, "SET lock_wait_timeout=1; FLUSH TABLES WITH READ LOCK")
-		if isError(err, errLockWait) {
+		if sqlconn.IsError(err, sqlconn.CodeLockWait) {
 			time.Sleep(time.Second) // for the statements that have queued
 			return false, nil
 		}
@@ -146,7 +148,7 @@ func (s *session) writeSystemTables(ctx context.Context, w io.Writer) error {
 		return err
 	}
 	for _, name := range systemTables {
-		table := row{"db": "mysql", "name": name}
+		table := sqlconn.Row{"db": "mysql", "name": name}
 		if _, err := fmt.Fprintf(w, "DELETE FROM %s;\n", tableName(table)); err != nil {
 			return err
 		}
@@ -160,11 +162,11 @@ func (s *session) writeSystemTables(ctx context.Context, w io.Writer) error {
 
 // prepareClone gives the local server a new UUID if another server may have transactions that it is about to lose. MySQL
 // would use their GTIDs again, and the other server would skip the new transactions without an error.
-func (mySQL) prepareClone(ctx context.Context, c *Cluster, position gtids) error {
+func (mySQL) prepareClone(ctx context.Context, c *Cluster, position gtid.List) error {
 	s := c.self
-	lost := s.written(position.lacks(s.history))
+	lost := s.written(position.Lacks(s.history))
 	if len(lost) > 0 && slices.ContainsFunc(c.servers.without(s), func(other *server) bool {
-		return other.err != nil || other.holds().behind(lost) < lost.count()
+		return other.err != nil || other.holds().Behind(lost) < lost.Count()
 	}) {
 		r, err := s.one(ctx, "SELECT @@datadir folder")
 		if err != nil {
@@ -184,8 +186,8 @@ func (mySQL) prepareClone(ctx context.Context, c *Cluster, position gtids) error
 // readLogins always keeps the password of debian-sys-maint, which Ubuntu's package has in a file on each machine.
 func (mySQL) readLogins(ctx context.Context, c *Cluster) (func(context.Context) error, error) {
 	s := c.self
-	var accounts []row
-	err := s.each(ctx, func(r row) { accounts = append(accounts, r) }, `SELECT Host, User, plugin, HEX(authentication_string) hash,
+	var accounts []sqlconn.Row
+	err := s.each(ctx, func(r sqlconn.Row) { accounts = append(accounts, r) }, `SELECT Host, User, plugin, HEX(authentication_string) hash,
 		CONCAT(User, '@', Host)=CURRENT_USER() ours FROM mysql.user HAVING ours OR User='debian-sys-maint'`)
 	return func(ctx context.Context) error {
 		if err := s.do(ctx, "load the accounts", "FLUSH LOCAL PRIVILEGES"); err != nil {

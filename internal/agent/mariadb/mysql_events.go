@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/hex"
 	"fmt"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 func (mySQL) listEvents() string {
@@ -13,9 +15,9 @@ func (mySQL) listEvents() string {
 }
 
 // alterEvent gives the session the event's own settings, because MySQL's table of events can't be updated afterwards.
-func (m mySQL) alterEvent(ctx context.Context, s *server, e row, statement string) error {
+func (m mySQL) alterEvent(ctx context.Context, s *server, e sqlconn.Row, statement string) error {
 	step := "change the event " + eventName(e)
-	r, err := s.one(ctx, "SELECT HEX(CONVERT(? USING "+quoteName(e["character_set_client"])+")) text", statement)
+	r, err := s.one(ctx, "SELECT HEX(CONVERT(? USING "+sqlconn.QuoteName(e["character_set_client"])+")) text", statement)
 	if err != nil {
 		return fmt.Errorf("%s: %s: %w", s.Name, step, err)
 	}
@@ -25,7 +27,7 @@ func (m mySQL) alterEvent(ctx context.Context, s *server, e row, statement strin
 	}
 	return m.override(ctx, s, func() error {
 		err := s.do(ctx, step, "SET character_set_client=?, collation_connection=?, sql_mode=?, timestamp=?",
-			e["character_set_client"], e["collation_connection"], e["sql_mode"], e.number("modified"))
+			e["character_set_client"], e["collation_connection"], e["sql_mode"], e.Uint("modified"))
 		if err == nil {
 			err = s.do(ctx, step, string(text))
 		}

@@ -1,6 +1,10 @@
 package mariadb
 
-import "context"
+import (
+	"context"
+
+	"github.com/drover-lvs/drover/internal/net/gtid"
+)
 
 // originsNote names the row of drover.notes that holds the origins.
 const originsNote = "origins"
@@ -14,7 +18,7 @@ type origins struct {
 }
 
 func (s *server) origins() origins {
-	return origins{s.record.epoch, s.uuid, s.written(s.applied).lacks(s.applied).String()}
+	return origins{s.record.epoch, s.uuid, s.written(s.applied).Lacks(s.applied).String()}
 }
 
 // originsDue reports whether s, the primary, runs MySQL and has yet to record its origins.
@@ -31,12 +35,12 @@ func (c *Cluster) noteOrigins(ctx context.Context, p *server) error {
 
 // injected returns the transactions of the MySQL replica s under a third UUID that did not come from its primary. Unlike
 // foreign, it needs no answer from the primary.
-func (s *server) injected() gtids {
+func (s *server) injected() gtid.List {
 	var o origins
 	if s.claims() || !s.record.notes.get(originsNote, &o) || o.Epoch != s.record.epoch {
 		return nil
 	}
-	others, _ := parseGTIDs(o.Others) // a damaged note vouches for nothing
+	others, _ := gtid.Parse(o.Others) // a damaged note vouches for nothing
 	primary := facts{uuid: o.UUID}
-	return farthest(others, s.source.received, primary.written(s.applied), s.written(s.applied)).lacks(s.applied)
+	return gtid.Farthest(others, s.source.received, primary.written(s.applied), s.written(s.applied)).Lacks(s.applied)
 }

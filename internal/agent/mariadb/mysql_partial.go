@@ -20,7 +20,7 @@ func (mySQL) dropPartial(ctx context.Context, s *server) error {
 		if r == nil {
 			return false, err
 		}
-		return s.exec(ctx, "KILL ?", r.number("id")) != nil, nil // then it has ended, or STOP REPLICA must do
+		return s.exec(ctx, "KILL ?", r.Uint("id")) != nil, nil // then it has ended, or STOP REPLICA must do
 	})
 }
 

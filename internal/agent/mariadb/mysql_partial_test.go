@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
+	"github.com/drover-lvs/drover/internal/net/sqlconn/sqltest"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -27,10 +29,10 @@ func TestDropPartial(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var killed atomic.Bool
-			s := answering(t, func(query string) []row {
+			s := answering(t, func(query string) []sqlconn.Row {
 				switch {
 				case query == "SHOW REPLICA STATUS":
-					return []row{{
+					return []sqlconn.Row{{
 						"Replica_IO_Running": test.io, "Replica_SQL_Running": test.sql, "Replica_SQL_Running_State": test.state,
 						"Read_Source_Log_Pos": "9", "Exec_Source_Log_Pos": test.executed,
 					}}
@@ -38,9 +40,9 @@ func TestDropPartial(t *testing.T) {
 					test.io = "No"
 				case strings.Contains(query, "GTID_SUBSET") && test.lag > 0:
 					test.lag--
-					return []row{{"applied": "0"}}
+					return []sqlconn.Row{{"applied": "0"}}
 				case strings.HasPrefix(query, "SELECT"):
-					return []row{{"version": "8.4.2", "applied": "1", "id": "7"}}
+					return []sqlconn.Row{{"version": "8.4.2", "applied": "1", "id": "7"}}
 				case query == "KILL 7":
 					if test.sql = "No"; test.lag > 0 || test.io != "No" {
 						t.Error("KILL may hit a whole transaction")
@@ -58,12 +60,12 @@ func TestDropPartial(t *testing.T) {
 }
 
 // answering returns a server whose queries go to answer.
-func answering(t *testing.T, answer func(query string) []row) *server {
+func answering(t *testing.T, answer func(query string) []sqlconn.Row) *server {
 	listener := must.Get(net.Listen("unix", filepath.Join(t.TempDir(), "s")))
 	defer listener.Close()
 	go func() {
 		if conn, err := listener.Accept(); err == nil {
-			serveSQL(conn, new(atomic.Int32), func(query string) ([]row, error) { return answer(query), nil })
+			sqltest.Serve(conn, new(atomic.Int32), func(query string) ([]sqlconn.Row, error) { return answer(query), nil })
 		}
 	}()
 	s := must.Get(dial(t.Context(), "unix", listener.Addr().String(), "root", ""))

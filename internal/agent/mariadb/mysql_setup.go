@@ -9,9 +9,11 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-func (m mySQL) settings(c *Cluster, now row) []setting {
+func (m mySQL) settings(c *Cluster, now sqlconn.Row) []setting {
 	return append([]setting{
 		{"bind_address", "*", "Listen on this server's address and on the VIPs."},
 		{"admin_address", c.self.Address.String(), "Replicas and Drover connect here, even when clients use up max_connections."},
@@ -20,7 +22,7 @@ func (m mySQL) settings(c *Cluster, now row) []setting {
 		{"relay_log", cmp.Or(current(now, "relay_log"), "relay"), "The same for the relay log."},
 		{"relay_log_recovery", "ON", "After a crash, fetch the relay log again."},
 		{"skip_replica_start", "OFF", "A replica that restarts goes on replicating without a command."},
-		{"replica_parallel_workers", fmt.Sprint(max(8, now.number("replica_parallel_workers"))), "Apply transactions in parallel. Lag makes a failover slow."},
+		{"replica_parallel_workers", fmt.Sprint(max(8, now.Uint("replica_parallel_workers"))), "Apply transactions in parallel. Lag makes a failover slow."},
 		{"replica_parallel_type", "LOGICAL_CLOCK", "Do that within one database too."},
 		{"replica_net_timeout", "5", "Reconnect to a primary that is silent for this many seconds."},
 		{"rpl_semi_sync_source_wait_for_replica_count", "1", "One replica's acknowledgement completes a commit."},
@@ -63,7 +65,7 @@ func (mySQL) hazards() []hazard {
 	}
 }
 
-func (m mySQL) checkServer(ctx context.Context, s *server, now row) error {
+func (m mySQL) checkServer(ctx context.Context, s *server, now sqlconn.Row) error {
 	for _, plugin := range []string{"rpl_semi_sync_master", "rpl_semi_sync_slave"} {
 		if _, loaded := now[plugin+"_enabled"]; loaded {
 			return fmt.Errorf("the old plugin %s is loaded: uninstall it and remove its settings; init loads %s", plugin, m.spell(plugin))
@@ -89,12 +91,12 @@ func (mySQL) overridden(ctx context.Context, s *server) ([]string, error) {
 
 // checkChannels returns an error if the MySQL server s has a named channel or a replication filter. Only a replica shows
 // its filters, so the options count too.
-func (s *server) checkChannels(ctx context.Context, now row) error {
-	var channels []row
-	if err := s.each(ctx, func(r row) { channels = append(channels, r) }, "SHOW REPLICA STATUS"); err != nil {
+func (s *server) checkChannels(ctx context.Context, now sqlconn.Row) error {
+	var channels []sqlconn.Row
+	if err := s.each(ctx, func(r sqlconn.Row) { channels = append(channels, r) }, "SHOW REPLICA STATUS"); err != nil {
 		return fmt.Errorf("%s: list its channels: %w", s.Name, err)
 	}
-	if i := slices.IndexFunc(channels, func(r row) bool { return r["Channel_Name"] != "" }); i >= 0 {
+	if i := slices.IndexFunc(channels, func(r sqlconn.Row) bool { return r["Channel_Name"] != "" }); i >= 0 {
 		return fmt.Errorf("this server has the replication channel %q: expected only the default channel", channels[i]["Channel_Name"])
 	}
 	options, _ := startOptions(ctx, now["pid_file"], "mysqld", "server") // a server in a container hides them

@@ -8,15 +8,17 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/test/must"
 )
 
 var uuids = strings.NewReplacer("A", "aaaaaaaa-0000-0000-0000-000000000000", "B", "bbbbbbbb-0000-0000-0000-000000000000",
 	"C", "cccccccc-0000-0000-0000-000000000000", "D", "dddddddd-0000-0000-0000-000000000000")
 
-func set(t *testing.T, text string) gtids {
+func set(t *testing.T, text string) gtid.List {
 	t.Helper()
-	l, err := parseGTIDs(uuids.Replace(text))
+	l, err := gtid.Parse(uuids.Replace(text))
 	wantError(t, err, "<nil>")
 	return l
 }
@@ -75,7 +77,7 @@ func TestReplicaThatMissesRows(t *testing.T) {
 		l := healthyMySQL(t)[:2]
 		p, r := l[0], l[1]
 		p.writable, p.semiSync, p.purged, r.acking = true, true, set(t, c.purged), true
-		r.source = newSource(row{"Master_Host": "192.0.2.1", "Slave_IO_Running": "Yes", "Slave_SQL_Running": "Yes", c.filter: "shop"}, nil, true)
+		r.source = newSource(sqlconn.Row{"Master_Host": "192.0.2.1", "Slave_IO_Running": "Yes", "Slave_SQL_Running": "Yes", c.filter: "shop"}, nil, true)
 		status, kinds := (&Cluster{servers: l, self: p}).describe(true), []string{}
 		for _, problem := range status.Problems {
 			kinds = append(kinds, problem.Kind)
@@ -94,7 +96,7 @@ func TestTransactionUnderAnotherUUID(t *testing.T) {
 	l := healthyMySQL(t)[:2]
 	p, r := l[0], l[1]
 	p.writable, p.semiSync, r.acking = true, true, true
-	r.source = newSource(row{"Master_Host": "192.0.2.1", "Slave_IO_Running": "Yes", "Slave_SQL_Running": "Yes"}, nil, true)
+	r.source = newSource(sqlconn.Row{"Master_Host": "192.0.2.1", "Slave_IO_Running": "Yes", "Slave_SQL_Running": "Yes"}, nil, true)
 	wantError(t, r.setPosition(set(t, "A:1-100,B:1-10,C:1"), ""), "<nil>")
 	if got := (&Cluster{servers: l, self: p}).describe(true).Problems; len(got) != 1 || got[0].Kind != "DIVERGED" {
 		t.Errorf("got %v, want DIVERGED", got)

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // createNotes creates the table of notes: facts about the primary that a replica needs once the primary is unreachable.
@@ -28,8 +30,8 @@ type notes map[string]string
 
 func readNotes(ctx context.Context, s *session) (notes, error) {
 	all := notes{}
-	err := s.each(ctx, func(r row) { all[r["name"]] = r["value"] }, "SELECT name, value FROM drover.notes")
-	if isError(err, errNoTable, errNoDatabase) {
+	err := s.each(ctx, func(r sqlconn.Row) { all[r["name"]] = r["value"] }, "SELECT name, value FROM drover.notes")
+	if sqlconn.IsMissingTable(err) {
 		return nil, nil
 	}
 	return all, err
@@ -66,7 +68,7 @@ func (c *Cluster) writeNote(ctx context.Context, p *server, name string, value a
 		defer cancel()
 		return p.replicate(ctx, "write the note "+name, statements+"REPLACE INTO drover.notes VALUES (?, ?)", name, encode(value))
 	})
-	if errors.Is(err, context.DeadlineExceeded) || isError(err, errLockWait) {
+	if errors.Is(err, context.DeadlineExceeded) || sqlconn.IsError(err, sqlconn.CodeLockWait) {
 		return fmt.Errorf("%s: write the note %s: %w", p.Name, name, errTooSlow)
 	}
 	if err != nil {

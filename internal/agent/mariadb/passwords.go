@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -34,7 +35,7 @@ type passwordChange struct {
 // passwordChanges compares Drover's accounts on s with the secrets. It includes those of servers that are no longer listed.
 func (s *server) passwordChanges(ctx context.Context, accepted []secret) (list []passwordChange, err error) {
 	set := func(l []string) []string { return slices.Compact(slices.Sorted(slices.Values(l))) }
-	err = s.each(ctx, func(r row) {
+	err = s.each(ctx, func(r sqlconn.Row) {
 		c := passwordChange{user: r["user"], host: r["host"], have: hashPattern.FindAllString(r["hashes"], -1)}
 		for _, value := range accepted {
 			c.want = append(c.want, value.hash(c.user))

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A Plan is what Init does to the local server.
@@ -117,7 +118,7 @@ func (c *Cluster) notes(plan *Plan) (list []string) {
 	return list
 }
 
-func (mariaDB) checkServer(_ context.Context, s *server, now row) error {
+func (mariaDB) checkServer(_ context.Context, s *server, now sqlconn.Row) error {
 	for name, value := range now {
 		filter := strings.HasPrefix(name, "replicate_") && (strings.HasSuffix(name, "_db") || strings.HasSuffix(name, "_table"))
 		if filter && value != "" {
@@ -130,8 +131,8 @@ func (mariaDB) checkServer(_ context.Context, s *server, now row) error {
 	return nil
 }
 
-func (c *Cluster) checkVariables(now row) error {
-	if int(now.number("port")) == c.config.AdminPort {
+func (c *Cluster) checkVariables(now sqlconn.Row) error {
+	if int(now.Uint("port")) == c.config.AdminPort {
 		return fmt.Errorf("admin_port %d is the port for clients: expected another one", c.config.AdminPort)
 	}
 	return nil
@@ -148,7 +149,7 @@ func (c *Cluster) checkFirst(ctx context.Context, restored bool) error {
 		}
 	}
 	for _, s := range c.servers {
-		if isDenied(s.err) {
+		if sqlconn.IsDenied(s.err) {
 			return fmt.Errorf("%s is set up with another secret: copy %s from there, and run init without --primary", s.Name, c.config.SecretFile)
 		}
 	}

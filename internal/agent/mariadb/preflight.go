@@ -44,7 +44,7 @@ func (c *Cluster) Preflight(ctx context.Context, to string) (*Preflight, error) 
 	}
 	replicas := c.servers.usable().without(next).where(func(s *server) bool { return s == old || s.follows(old) && !s.errant() && !s.stranded() && !s.writable })
 	return &Preflight{
-		Behind: next.applied.behind(old.applied), Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names(),
-		Longest: r.number("longest"),
+		Behind: next.applied.Behind(old.applied), Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names(),
+		Longest: r.Uint("longest"),
 	}, nil
 }

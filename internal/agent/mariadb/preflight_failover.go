@@ -39,7 +39,7 @@ func (c *Cluster) PreflightFailover(ctx context.Context, to string) (*wire.Failo
 	next = cmp.Or(c.standIn(next), next)
 	replicas := c.servers.usable().without(next).where(func(s *server) bool { return !s.broken() && len(s.own(newest.holds())) == 0 })
 	return &wire.FailoverPreflight{
-		From: c.servers.latest().name, To: next.Name, Behind: next.applied.behind(newest.reach()),
+		From: c.servers.latest().name, To: next.Name, Behind: next.applied.Behind(newest.reach()),
 		Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names(),
 	}, nil
 }

@@ -26,7 +26,7 @@ func (s *server) allowWrites(ctx context.Context, statement string, args ...any)
 	return s.do(ctx, "allow writes", statement, args...)
 }
 
-// shut turns read_only on, which waits for the commits in progress. It fails with errLockWait if they don't end within
+// shut turns read_only on, which waits for the commits in progress. It fails with sqlconn.CodeLockWait if they don't end within
 // 2 seconds.
 func (s *server) shut(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second+answerTimeout)
@@ -70,7 +70,7 @@ func (l servers) superseded(primary *server) error {
 		case s.record.epoch < primary.record.epoch && !s.follows(primary): // it has yet to rejoin
 		case !s.follows(primary):
 			return fmt.Errorf("%s no longer replicates from it", s.Name)
-		case !primary.writable && len(primary.history.lacks(s.reach())) > 0:
+		case !primary.writable && len(primary.history.Lacks(s.reach())) > 0:
 			return fmt.Errorf("%s has transactions that it lacks, up to %s", s.Name, s.reach())
 		}
 	}

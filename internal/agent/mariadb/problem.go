@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/wire"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A Problem describes a fault of one server, and how to fix it.
@@ -90,7 +91,7 @@ func (c *Cluster) replicaProblems(s *server, line *ServerStatus, rejoin string) 
 		return problem(s.Name, "BROKEN", rejoin, "replicates from %s, not from %s", s.source.host, p.Name)
 	case s.source.sqlError != "" && !s.source.applying:
 		return problem(s.Name, "BROKEN", "fix the cause; then "+rejoin+" (with --clone if its data differs)", "can't apply a transaction: %s", s.source.sqlError)
-	case s.source.ioErrno == errBinlogGone:
+	case s.source.ioErrno == sqlconn.CodeBinlogGone:
 		return problem(s.Name, "BROKEN", rejoin+" --clone", "can't continue from the binary logs of %s: %s", p.Name, s.source.ioError)
 	case s.source.io != "Yes" && s.source.ioError != "":
 		return problem(s.Name, "BROKEN", "check its network and disk; then "+rejoin, "receives nothing from %s: %s", p.Name, s.source.ioError)

@@ -7,9 +7,8 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/go-sql-driver/mysql"
-
 	"github.com/drover-lvs/drover/internal/agent/wire"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A Move is the result of a switchover or a failover.
@@ -71,7 +70,7 @@ func (c *Cluster) release(ctx context.Context, next *server, followers servers) 
 // write certainly failed: MariaDB returned an error, and the server's row still does not name it as the primary.
 func (c *Cluster) claimOrNot(ctx context.Context, next *server, after uint64, mode aloneMode) error {
 	err := next.claim(ctx, after, mode)
-	if _, refused := errors.AsType[*mysql.MySQLError](err); !refused {
+	if !sqlconn.IsServerError(err) {
 		return err
 	}
 	if c.visit(ctx, next); next.err == nil && (servers{next}).lock(ctx, answerTimeout) == nil && next.usable() && !next.claims() {
@@ -130,7 +129,7 @@ func (c *Cluster) gather(ctx context.Context, followers servers, next *server) (
 }
 
 func (c *Cluster) turn(ctx context.Context, s, next *server) error {
-	if !s.witness && s.source.host == "" && s.applied.behind(next.applied) == 0 { // the old primary need not connect twice
+	if !s.witness && s.source.host == "" && s.applied.Behind(next.applied) == 0 { // the old primary need not connect twice
 		if err := s.setWitness(ctx, true); err != nil {
 			return err
 		}

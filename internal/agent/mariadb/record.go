@@ -4,6 +4,9 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // recordFormat is the version of the tables in the database drover. The director's checks read them too.
@@ -24,7 +27,7 @@ type record struct {
 	name      string
 	serverID  uint32
 	alone     aloneMode
-	fork      gtids         // the primary's history when it was promoted
+	fork      gtid.List     // the primary's history when it was promoted
 	heartbeat time.Duration // a counter that the primary's agent advances; no clock is compared with another
 	notes     notes
 	ackers    ackers // from the ackers note; without that note, every host with a replication account on this server
@@ -41,22 +44,22 @@ const (
 
 func readRecord(ctx context.Context, s *session) (record, error) {
 	r, err := s.one(ctx, "SELECT * FROM drover.state LEFT JOIN drover.heartbeat USING (id)")
-	if isError(err, errNoTable, errNoDatabase) {
+	if sqlconn.IsMissingTable(err) {
 		return record{}, nil
 	}
 	if err != nil {
 		return record{}, err
 	}
-	if r.number("format") > recordFormat {
+	if r.Uint("format") > recordFormat {
 		return record{}, unsupportedError{fmt.Errorf("a newer Drover manages this server (format %s): upgrade Drover here", r["format"])}
 	}
-	fork, err := parseGTIDs(r["fork"])
+	fork, err := gtid.Parse(r["fork"])
 	if err != nil {
 		return record{}, err
 	}
 	rec := record{
-		epoch: r.number("epoch"), name: r["name"], serverID: uint32(r.number("server_id")), alone: aloneMode(r.number("alone")),
-		fork: fork, heartbeat: time.Duration(r.number("ms")) * time.Millisecond,
+		epoch: r.Uint("epoch"), name: r["name"], serverID: uint32(r.Uint("server_id")), alone: aloneMode(r.Uint("alone")),
+		fork: fork, heartbeat: time.Duration(r.Uint("ms")) * time.Millisecond,
 	}
 	if rec.notes, err = readNotes(ctx, s); err == nil && !rec.notes.get(ackersNote, &rec.ackers) {
 		rec.ackers.Servers, err = readAccountHosts(ctx, s)

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A refusedError is a running server's answer to a login: a wrong password, a locked account, too many connections.
@@ -17,9 +19,9 @@ func (e refusedError) Unwrap() error { return e.error }
 
 // markRefusal wraps the error of a login in a refusedError if it comes from a server that runs and is not shutting down.
 func markRefusal(err error) error {
-	_, answered := errors.AsType[*mysql.MySQLError](err)
+	answered := sqlconn.IsServerError(err)
 	plugin := errors.Is(err, mysql.ErrUnknownPlugin) || errors.Is(err, mysql.ErrCleartextPassword) || errors.Is(err, mysql.ErrOldPassword)
-	if plugin || answered && !isError(err, errShutdown, errConnectionKilled) {
+	if plugin || answered && !sqlconn.IsError(err, sqlconn.CodeShutdown, sqlconn.CodeConnectionKilled) {
 		return refusedError{err}
 	}
 	return err
@@ -28,7 +30,7 @@ func markRefusal(err error) error {
 // isRefusal reports whether err is about Drover's login or its privileges, and so says nothing about the server's health.
 func isRefusal(err error) bool {
 	_, refused := errors.AsType[refusedError](err)
-	return refused || isLoginError(err) || isError(err, errDatabaseDenied, errTableDenied, errUserLimit, errNeedsPrivilege)
+	return refused || isLoginError(err) || sqlconn.IsError(err, sqlconn.CodeDatabaseDenied, sqlconn.CodeTableDenied, sqlconn.CodeUserLimit, sqlconn.CodeNeedsPrivilege)
 }
 
 func (l servers) refusing() servers { return l.where(func(s *server) bool { return isRefusal(s.err) }) }
@@ -64,9 +66,9 @@ func (c *Cluster) refusalCure(s *server, err error) string {
 	switch {
 	case isLoginError(err):
 		return err.Error()
-	case isDenied(err):
+	case sqlconn.IsDenied(err):
 		return c.loginCure(s)
-	case isError(err, errTooManyConnections):
+	case sqlconn.IsError(err, sqlconn.CodeTooManyConnections):
 		return fmt.Sprintf("%v: close some on %s, also at port %d", err, s.Name, c.config.AdminPort)
 	}
 	return fmt.Sprintf("%v: fix that on %s", err, s.Name)

@@ -8,14 +8,16 @@ import (
 	"time"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 func TestWhatIsARefusal(t *testing.T) {
 	number := func(n uint16) error { return &mysql.MySQLError{Number: n} }
 	for err, want := range map[error]string{ // at the login, and in a query
-		number(1129): "true false", number(1862): "true false", number(errNeedsPrivilege): "true true",
+		number(1129): "true false", number(1862): "true false", number(sqlconn.CodeNeedsPrivilege): "true true",
 		mysql.ErrUnknownPlugin: "true false", mysql.ErrCleartextPassword: "true false", mysql.ErrOldPassword: "true false",
-		number(errShutdown): "false false", io.EOF: "false false", loginError{io.EOF}: "true true",
+		number(sqlconn.CodeShutdown): "false false", io.EOF: "false false", loginError{io.EOF}: "true true",
 	} {
 		if got := fmt.Sprint(isRefusal(markRefusal(err)), isRefusal(err)); got != want {
 			t.Errorf("%v: got %s, want %s", err, got, want)

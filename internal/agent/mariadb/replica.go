@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // connectLimit is how long a replica may take to log in to its primary.
@@ -44,7 +47,7 @@ func (s *server) stopReplica(ctx context.Context, step, more string) error {
 func (mariaDB) dropPartial(context.Context, *server) error { return nil }
 
 func (mariaDB) changeSource(ctx context.Context, c *Cluster, s, primary *server) error {
-	if s.slavePos.behind(s.applied) > 0 { // it was a primary
+	if s.slavePos.Behind(s.applied) > 0 { // it was a primary
 		if err := s.do(ctx, "set its position", "SET GLOBAL gtid_slave_pos=?", s.applied.String()); err != nil {
 			return err
 		}
@@ -78,7 +81,7 @@ func (s *server) detach(ctx context.Context) error {
 }
 
 // receive waits up to limit until s is connected to its source and has received position, applied or not.
-func (s *server) receive(ctx context.Context, position gtids, limit time.Duration) error {
+func (s *server) receive(ctx context.Context, position gtid.List, limit time.Duration) error {
 	connected := time.Now()
 	return poll(ctx, limit, func() (bool, error) {
 		switch err := s.look(ctx); {
@@ -86,8 +89,8 @@ func (s *server) receive(ctx context.Context, position gtids, limit time.Duratio
 			return false, err
 		case s.source.io == "Yes":
 			connected = time.Now()
-			return s.reach().behind(position) == 0, nil
-		case s.source.ioErrno == errBinlogGone:
+			return s.reach().Behind(position) == 0, nil
+		case s.source.ioErrno == sqlconn.CodeBinlogGone:
 			return false, fmt.Errorf("%s: %w", s.Name, errNeedsClone)
 		case s.source.io == "No" || time.Since(connected) > connectLimit:
 			return false, fmt.Errorf("%s can't replicate from %s: %q", s.Name, s.source.host, s.source.ioError)
@@ -98,7 +101,7 @@ func (s *server) receive(ctx context.Context, position gtids, limit time.Duratio
 
 // enlist waits up to limit until the replica s has received position, its primary's current GTID position. It then turns
 // semi-sync on, so that s acknowledges the primary's commits.
-func (s *server) enlist(ctx context.Context, position gtids, limit time.Duration) error {
+func (s *server) enlist(ctx context.Context, position gtid.List, limit time.Duration) error {
 	if s.stranded() {
 		return fmt.Errorf("%s: %w", s.Name, errNeedsClone)
 	}
@@ -126,14 +129,14 @@ func (s *server) applyError() error {
 }
 
 // apply waits up to limit until s has applied position, and reports the progress.
-func (c *Cluster) apply(ctx context.Context, s *server, position gtids, limit time.Duration) error {
-	total := int64(s.applied.behind(position))
+func (c *Cluster) apply(ctx context.Context, s *server, position gtid.List, limit time.Duration) error {
+	total := int64(s.applied.Behind(position))
 	c.meter.Begin(s.Name+" is catching up", total, "transactions")
 	return poll(ctx, limit, func() (bool, error) {
 		if err := s.look(ctx); err != nil {
 			return false, err
 		}
-		left := int64(s.applied.behind(position))
+		left := int64(s.applied.Behind(position))
 		c.meter.Set(total-left, total)
 		if left > 0 && !s.source.applying {
 			return false, s.applyError()
@@ -145,7 +148,7 @@ func (c *Cluster) apply(ctx context.Context, s *server, position gtids, limit ti
 // applyRelayLog makes the replica s, whose IO thread is stopped, apply its whole relay log, and waits until it has.
 func (c *Cluster) applyRelayLog(ctx context.Context, s *server) error {
 	position := s.reach()
-	if !s.source.applying && s.applied.behind(position) > 0 {
+	if !s.source.applying && s.applied.Behind(position) > 0 {
 		if err := s.dialect.resumeRelayLog(ctx, s); err != nil {
 			return err
 		}

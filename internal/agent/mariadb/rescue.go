@@ -10,15 +10,17 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // A tail is the end of a server's binary log, from the first transaction that the primary lacks.
 type tail struct {
-	files        []string // none: the logs no longer hold all of it
-	offset       uint64   // in the first file
-	transactions int      // not counting heartbeats
-	own          gtids    // on MySQL, which has no offset: the transactions that the primary lacks
+	files        []string  // none: the logs no longer hold all of it
+	offset       uint64    // in the first file
+	transactions int       // not counting heartbeats
+	own          gtid.List // on MySQL, which has no offset: the transactions that the primary lacks
 }
 
 // rescue saves the transactions that only the local server has, or a full dump, in the rescue folder, and sets
@@ -65,22 +67,22 @@ func (mariaDB) saveTail(ctx context.Context, c *Cluster, t tail, w io.Writer) er
 var gtidPattern = lazy.Compile(`\d+-\d+-\d+`)
 
 // eventGTIDs returns the GTIDs that an event of SHOW BINLOG EVENTS names.
-func eventGTIDs(event row) gtids {
-	list, _ := parseGTIDs(strings.Join(gtidPattern.FindAllString(event["Info"], -1), ",")) // the pattern has checked them
+func eventGTIDs(event sqlconn.Row) gtid.List {
+	list, _ := gtid.Parse(strings.Join(gtidPattern.FindAllString(event["Info"], -1), ",")) // the pattern has checked them
 	return list
 }
 
 // findTail returns the end of the binary log of s, from the first transaction that the primary lacks. The argument shared is
 // the GTID history that both servers have. The search starts in the newest log file that begins within that history.
-func (mariaDB) findTail(ctx context.Context, s *server, shared gtids) (tail, error) {
+func (mariaDB) findTail(ctx context.Context, s *server, shared gtid.List) (tail, error) {
 	files, err := s.column(ctx, "Log_name", "SHOW BINARY LOGS")
 	if err != nil {
 		return tail{}, err
 	}
 	for i, file := range slices.Backward(files) {
 		within := false
-		err := s.each(ctx, func(event row) {
-			within = within || event["Event_type"] == "Gtid_list" && len(shared.lacks(eventGTIDs(event))) == 0
+		err := s.each(ctx, func(event sqlconn.Row) {
+			within = within || event["Event_type"] == "Gtid_list" && len(shared.Lacks(eventGTIDs(event))) == 0
 		}, "SHOW BINLOG EVENTS IN ? LIMIT 3", file)
 		if err != nil {
 			return tail{}, err
@@ -95,14 +97,14 @@ func (mariaDB) findTail(ctx context.Context, s *server, shared gtids) (tail, err
 // readTail searches the given binary logs for the first transaction that is not in the history shared with the primary. It
 // counts the transactions from there, except heartbeats. It returns an empty tail if a file is damaged, as after a full
 // disk.
-func (s *server) readTail(ctx context.Context, files []string, shared gtids) (t tail) {
+func (s *server) readTail(ctx context.Context, files []string, shared gtid.List) (t tail) {
 	for i, file := range files {
 		counted := true
-		err := s.each(ctx, func(event row) {
+		err := s.each(ctx, func(event sqlconn.Row) {
 			switch kind := event["Event_type"]; {
 			case kind == "Gtid":
-				if t.files == nil && len(shared.lacks(eventGTIDs(event))) > 0 {
-					t.files, t.offset = files[i:], event.number("Pos")
+				if t.files == nil && len(shared.Lacks(eventGTIDs(event))) > 0 {
+					t.files, t.offset = files[i:], event.Uint("Pos")
 				}
 				counted = t.files == nil
 			case counted:
@@ -120,7 +122,7 @@ func (s *server) readTail(ctx context.Context, files []string, shared gtids) (t 
 
 // rewind resets the GTID history of s to before its errant transactions t, which must all be heartbeats. The data needs no
 // undoing, because the primary's next heartbeat overwrites the row in drover.heartbeat.
-func (m mariaDB) rewind(ctx context.Context, s *server, t tail, history gtids) error {
+func (m mariaDB) rewind(ctx context.Context, s *server, t tail, history gtid.List) error {
 	position, err := s.positionAt(ctx, t.files[0], t.offset)
 	if err != nil {
 		return err

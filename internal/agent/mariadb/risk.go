@@ -13,9 +13,9 @@ func (l servers) candidates() []Candidate {
 	slices.SortStableFunc(fit, func(a, b *server) int {
 		return cmp.Or(
 			cmp.Compare(len(l.risks(a)), len(l.risks(b))),
-			cmp.Compare(b.reach().count(), a.reach().count()),
+			cmp.Compare(b.reach().Count(), a.reach().Count()),
 			cmp.Compare(len(a.source.sqlError), len(b.source.sqlError)),
-			cmp.Compare(b.applied.count(), a.applied.count()),
+			cmp.Compare(b.applied.Count(), a.applied.Count()),
 		)
 	})
 	list := make([]Candidate, len(fit))
@@ -34,7 +34,7 @@ func (l servers) risks(next *server) (risks []string) {
 	last := l.latest()
 	if next.errant() {
 		risks = append(risks, fmt.Sprintf("%s has transactions of its own, up to %s", next.Name, next.strays()))
-		if n := next.slavePos.behind(next.source.received); n > 0 {
+		if n := next.slavePos.Behind(next.source.received); n > 0 {
 			risks = append(risks, fmt.Sprintf("%s can't apply %s that it has received", next.Name, transactions(n)))
 		}
 	}
@@ -68,15 +68,15 @@ func (l servers) risks(next *server) (risks []string) {
 
 // lacking returns a sentence about the transactions that other has and s lacks, or nil if there are none.
 func (s *server) lacking(other *server) []string {
-	missing := slices.Concat(s.holds(), other.injected()).lacks(other.reach())
-	if len(missing) == 0 && s.record.epoch == other.record.epoch && other.applied.behind(s.applied) > 0 && !s.errant() &&
+	missing := slices.Concat(s.holds(), other.injected()).Lacks(other.reach())
+	if len(missing) == 0 && s.record.epoch == other.record.epoch && other.applied.Behind(s.applied) > 0 && !s.errant() &&
 		other.record.heartbeat-s.record.heartbeat > heartbeatLimit { // sequence numbers were used twice
 		return []string{fmt.Sprintf("%s has older data than %s, although its position is higher", s.Name, other.Name)}
 	}
 	if len(missing) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("%s lacks %s that %s has, up to %s", s.Name, transactions(max(1, s.reach().behind(missing))), other.Name, missing)}
+	return []string{fmt.Sprintf("%s lacks %s that %s has, up to %s", s.Name, transactions(max(1, s.reach().Behind(missing))), other.Name, missing)}
 }
 
 // followSilent reports whether any server replicates from an unreachable server, which may therefore be a newer
@@ -125,11 +125,11 @@ func (l servers) finalRecord() *record {
 	odd := func(s *server) bool { return s.broken() || len(s.injected()) > 0 }
 	for _, s := range l.usable() {
 		if s.record.epoch == l.latest().epoch && (best == nil || odd(best) && !odd(s) ||
-			odd(best) == odd(s) && best.applied.behind(s.applied) > 0) {
+			odd(best) == odd(s) && best.applied.Behind(s.applied) > 0) {
 			best = s
 		}
 	}
-	if best == nil || best.applied.behind(best.reach()) > 0 {
+	if best == nil || best.applied.Behind(best.reach()) > 0 {
 		return nil
 	}
 	return &best.record

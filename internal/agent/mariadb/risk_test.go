@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
 // healthy returns db1 as the primary and its witnesses, all at transaction 100.
@@ -24,7 +26,7 @@ func healthy(n int) (l servers) {
 }
 
 func (s *server) at(seq uint64) {
-	g := gtids{{domain: 0, server: 1, seq: seq}}
+	g := gtid.List{{Domain: 0, Server: 1, Seq: seq}}
 	s.history, s.applied, s.slavePos = g, g, g
 }
 
@@ -41,12 +43,12 @@ func TestBestCandidate(t *testing.T) {
 		{"the relay log counts", 3, func(l servers) {
 			l[0].die()
 			l[2].at(7)
-			l[2].source.received = gtids{{domain: 0, server: 1, seq: 101}}
+			l[2].source.received = gtid.List{{Domain: 0, Server: 1, Seq: 101}}
 		}, Candidate{"db3", nil}},
 		{"the restarted primary is the farthest", 2, func(l servers) { l[0].at(101); l[1].witness = false }, Candidate{"db1", nil}},
 		{"the primary was restored from a backup", 2, func(l servers) { l[0].at(50) }, Candidate{"db2", nil}},
 		{"the restarted primary has a majority", 3, func(l servers) { l[2].die() }, Candidate{"db1", nil}},
-		{"root wrote on a replica", 3, func(l servers) { l[0].die(); l[1].applied = gtids{{domain: 0, server: 2, seq: 101}} }, Candidate{"db3", nil}},
+		{"root wrote on a replica", 3, func(l servers) { l[0].die(); l[1].applied = gtid.List{{Domain: 0, Server: 2, Seq: 101}} }, Candidate{"db3", nil}},
 		{
 			"a replica is down too", 3, func(l servers) { l[0].die(); l[2].die() },
 			Candidate{"db2", []string{"db3 may have commits that no other server has (no answer)"}},
@@ -86,7 +88,7 @@ func TestBestCandidate(t *testing.T) {
 			"the only replica has rows of its own", 2,
 			func(l servers) {
 				l[0].die()
-				l[1].applied, l[1].source.received = gtids{{domain: 0, server: 2, seq: 101}}, gtids{{domain: 0, server: 1, seq: 834}}
+				l[1].applied, l[1].source.received = gtid.List{{Domain: 0, Server: 2, Seq: 101}}, gtid.List{{Domain: 0, Server: 1, Seq: 834}}
 			},
 			Candidate{"db2", []string{"db2 has transactions of its own, up to 0-2-101", "db2 can't apply 734 transactions that it has received"}},
 		},
@@ -133,7 +135,7 @@ func TestMayReopen(t *testing.T) {
 func TestOwnAfterRestore(t *testing.T) {
 	l := healthy(2)
 	l[0].at(500)
-	l[0].record.epoch, l[0].record.fork, l[1].source.host = 6, gtids{{domain: 0, server: 1, seq: 50}}, ""
+	l[0].record.epoch, l[0].record.fork, l[1].source.host = 6, gtid.List{{Domain: 0, Server: 1, Seq: 50}}, ""
 	if got := l[1].own(l[1].shared(l[0])).String(); got != "0-1-100" {
 		t.Errorf("own transactions: %q", got)
 	}
@@ -151,7 +153,7 @@ func TestFinalRecord(t *testing.T) {
 		{"db2 is ahead but broken", func(a, _ *server) { a.at(101); a.source.sqlError = "Duplicate entry" }, 3},
 		{"db3 is ahead but broken", func(_, b *server) { b.at(101); b.source.sqlError = "Duplicate entry" }, 2},
 		{"db3 is a former primary", func(_, b *server) { b.at(101); b.record.epoch, b.record.serverID = 4, 3 }, 2},
-		{"a relay log has more", func(a, _ *server) { a.source.received = gtids{{server: 1, seq: 101}} }, 0},
+		{"a relay log has more", func(a, _ *server) { a.source.received = gtid.List{{Server: 1, Seq: 101}} }, 0},
 	} {
 		l, got := healthy(3), time.Duration(0)
 		l[0].die()

@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/sys/keyring"
 )
 
@@ -96,7 +97,7 @@ func (c *Cluster) endForeignSessions(ctx context.Context) error {
 		return err
 	}
 	var sessions []reader
-	err = c.self.each(ctx, func(r row) { sessions = append(sessions, reader{r["id"], replicaAccount, r["host"]}) },
+	err = c.self.each(ctx, func(r sqlconn.Row) { sessions = append(sessions, reader{r["id"], replicaAccount, r["host"]}) },
 		"SELECT id, host FROM information_schema.processlist WHERE user IN (?, ?)", adminAccount, replicaAccount)
 	for _, r := range sessions {
 		if from := c.servers.at(a.address(ctx, r)); from == nil || from.err != nil {

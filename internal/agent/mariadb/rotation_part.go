@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/cluster/secrets"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/sys/keyring"
 )
 
@@ -86,9 +87,9 @@ func verifyLogins(name string, local bool, c secrets.Change, login func(secret s
 		switch err, valid := login(value), slices.Contains(c.Values(), value); {
 		case err == nil && !valid:
 			return fmt.Errorf("%s still accepts the old secret: see drover agent status there", name)
-		case isDenied(err) && valid:
+		case sqlconn.IsDenied(err) && valid:
 			return fmt.Errorf("%s does not follow: it needs a running agent and the role database, or else delete its server line, and run drover mariadb init", name)
-		case err != nil && !isDenied(err) && local:
+		case err != nil && !sqlconn.IsDenied(err) && local:
 			return fmt.Errorf("log in to %s: %w", name, err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/secrets"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -46,7 +47,7 @@ func follow(c secrets.Change, have ...secret) func(context.Context, *site) (any,
 			hashes += value.hash(adminAccount)
 		}
 		m.answers["Priv hashes"] = result("user", adminAccount, "hashes", hashes)
-		m.answers["WHERE user IN"] = []row{{"id": "7", "host": "192.0.2.9:1"}, {"id": "8", "host": s.mocks[1].Address.String() + ":1"}}
+		m.answers["WHERE user IN"] = []sqlconn.Row{{"id": "7", "host": "192.0.2.9:1"}, {"id": "8", "host": s.mocks[1].Address.String() + ":1"}}
 		login := "master_password='" + s.secret.password(replicaAccount)
 		seen := s.watchFor("alter", "USING '"+secret(c.New).hash(adminAccount), "login", login, "stranger", "CONNECTION 7", "db2", "CONNECTION 8")
 		s.survey(ctx)
@@ -110,7 +111,7 @@ func TestCheckAndVerifySecret(t *testing.T) {
 		{"db2 of 2", "db2 stops applying", "error: does not replicate", ""},
 		{"db2 of 2", "db1 has another secret", "error: db1 does not follow", ""},
 	})
-	for want, old := range map[string]error{"still accepts": nil, "EOF": io.EOF, "<nil>": &mysql.MySQLError{Number: errAccessDenied}} {
+	for want, old := range map[string]error{"still accepts": nil, "EOF": io.EOF, "<nil>": &mysql.MySQLError{Number: sqlconn.CodeAccessDenied}} {
 		err := verifyLogins("db1", true, changeAt(cluster.Retire), func(value string) error { return map[secret]error{oldSecret: old}[secret(value)] })
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("got %v, want %s", err, want)

@@ -11,6 +11,8 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/agent/tabledef"
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A clone copies rows by itself, because mariadb-dump and mysqldump round FLOAT values to six digits.
@@ -35,9 +37,9 @@ func (s *session) beginSnapshot(ctx context.Context) error {
 // snapshotPosition returns the GTID position of the session's snapshot. MariaDB passes it through variables that all sessions
 // share, so another session that reads any status, as a role check does, can replace it with a later one. A clone would then
 // lack the transactions in between. So an answer counts only after it has come several times in a row.
-func (s *session) snapshotPosition(ctx context.Context) (gtids, error) {
+func (s *session) snapshotPosition(ctx context.Context) (gtid.List, error) {
 	const repeats, attempts = 8, 1000
-	var last row
+	var last sqlconn.Row
 	same := 0
 	for range attempts {
 		at, err := s.variables(ctx, "SHOW STATUS LIKE 'Binlog_snapshot%'")
@@ -48,7 +50,7 @@ func (s *session) snapshotPosition(ctx context.Context) (gtids, error) {
 			last, same = at, 0
 		}
 		if same++; same == repeats {
-			return s.positionAt(ctx, at["Binlog_snapshot_file"], at.number("Binlog_snapshot_position"))
+			return s.positionAt(ctx, at["Binlog_snapshot_file"], at.Uint("Binlog_snapshot_position"))
 		}
 	}
 	return nil, errors.New("the position of the snapshot keeps changing: try again")
@@ -57,7 +59,7 @@ func (s *session) snapshotPosition(ctx context.Context) (gtids, error) {
 // MariaDB finds no position behind an event that is larger than max_allowed_packet.
 var errNoPosition = errors.New("no GTID position")
 
-func (s *session) positionAt(ctx context.Context, file string, offset uint64) (gtids, error) {
+func (s *session) positionAt(ctx context.Context, file string, offset uint64) (gtid.List, error) {
 	r, err := s.one(ctx, "SELECT BINLOG_GTID_POS(?, ?) position", file, offset)
 	if err != nil {
 		return nil, err
@@ -65,13 +67,13 @@ func (s *session) positionAt(ctx context.Context, file string, offset uint64) (g
 	if _, known := r["position"]; !known {
 		return nil, fmt.Errorf("%s has %w at byte %d", file, errNoPosition, offset)
 	}
-	return parseGTIDs(r["position"])
+	return gtid.Parse(r["position"])
 }
 
 // tables returns the user tables in two lists: those that a consistent snapshot covers (InnoDB tables and sequences), and
 // all others. It skips engines that keep their rows in other tables, such as FEDERATED.
-func (s *session) tables(ctx context.Context) (covered, others []row, err error) {
-	err = s.each(ctx, func(r row) {
+func (s *session) tables(ctx context.Context) (covered, others []sqlconn.Row, err error) {
+	err = s.each(ctx, func(r sqlconn.Row) {
 		if r["engine"] == "InnoDB" || r["type"] == "SEQUENCE" {
 			covered = append(covered, r)
 		} else {
@@ -83,10 +85,10 @@ func (s *session) tables(ctx context.Context) (covered, others []row, err error)
 	return covered, others, err
 }
 
-func tableName(table row) string { return quoteName(table["db"]) + "." + quoteName(table["name"]) }
+func tableName(table sqlconn.Row) string { return sqlconn.QuoteName(table["db"], table["name"]) }
 
 // writeRows writes the rows of tables as SQL, and adds their checksums to the image.
-func (s *session) writeRows(ctx context.Context, w io.Writer, tables []row, i *image) error {
+func (s *session) writeRows(ctx context.Context, w io.Writer, tables []sqlconn.Row, i *image) error {
 	if _, err := io.WriteString(w, s.dialect.rowsPreamble()); err != nil {
 		return err
 	}
@@ -110,7 +112,7 @@ type column struct {
 }
 
 func newColumn(name, dataType string) column {
-	c := column{name: quoteName(name), read: quoteName(name), null: "NULL"}
+	c := column{name: sqlconn.QuoteName(name), read: sqlconn.QuoteName(name), null: "NULL"}
 	switch dataType {
 	case "tinyint", "smallint", "mediumint", "int", "bigint", "decimal", "year":
 	case "float", "double":
@@ -152,9 +154,9 @@ func (c column) appendValue(b []byte, value string, present bool) []byte {
 }
 
 // columns returns the columns of table that an INSERT can set.
-func (s *session) columns(ctx context.Context, table row, exact bool) (list []column, err error) {
+func (s *session) columns(ctx context.Context, table sqlconn.Row, exact bool) (list []column, err error) {
 	start, end, timed := "row_start", "row_end", true
-	err = s.each(ctx, func(r row) {
+	err = s.each(ctx, func(r sqlconn.Row) {
 		switch r["formula"] {
 		case "":
 			list = append(list, newColumn(r["name"], r["type"]))
@@ -169,15 +171,15 @@ func (s *session) columns(ctx context.Context, table row, exact bool) (list []co
 		list = append(list, newColumn(start, "timestamp"), rowEnd(start, end))
 	}
 	if err == nil && exact && !timed {
-		var old row
-		if old, err = s.one(ctx, "SELECT 1 FROM "+tableName(table)+" FOR SYSTEM_TIME ALL WHERE "+quoteName(end)+" < ~0 LIMIT 1"); old != nil {
+		var old sqlconn.Row
+		if old, err = s.one(ctx, "SELECT 1 FROM "+tableName(table)+" FOR SYSTEM_TIME ALL WHERE "+sqlconn.QuoteName(end)+" < ~0 LIMIT 1"); old != nil {
 			return nil, errors.New("its history has transaction IDs, which no other server can load: run DELETE HISTORY, or version it by time")
 		}
 	}
 	return list, err
 }
 
-func (s *session) writeTable(ctx context.Context, w io.Writer, table row, exact bool) error {
+func (s *session) writeTable(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
 	columns, err := s.columns(ctx, table, exact)
 	if err != nil {
 		return err
@@ -200,7 +202,7 @@ func (s *session) writeTable(ctx context.Context, w io.Writer, table row, exact 
 		}
 		values = values[:0]
 	}
-	err = s.each(ctx, func(r row) {
+	err = s.each(ctx, func(r sqlconn.Row) {
 		values = append(values, '(')
 		for i, c := range columns {
 			value, present := r[aliases[i]]

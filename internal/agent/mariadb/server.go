@@ -7,6 +7,9 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A server is a configured database server, our session with it, and its state (facts) as server.look last read it.
@@ -18,7 +21,7 @@ type server struct {
 
 	nextLogin error // why a new session fails while this one works; see tryLogins
 
-	polls struct{ facts, primary, mark, events []query } // the last queries of each; see together
+	polls struct{ facts, primary, mark, events []sqlconn.Query } // the last queries of each; see together
 }
 
 type facts struct {
@@ -33,18 +36,18 @@ type facts struct {
 	acking   bool // semi-sync is active: the IO thread has started since witness was set
 	cloning  bool // its data is incomplete
 	verified bool // it has TLS, and is new enough to prove its certificate by the client's password
-	history  gtids
-	applied  gtids
-	slavePos gtids
+	history  gtid.List
+	applied  gtid.List
+	slavePos gtid.List
 	record   record
 	source   source
 
 	// Only MySQL has these.
 	uuid      string
-	purged    gtids // the part of its history that is in no binary log
-	ajar      bool  // read_only is on, but super_read_only is off
-	anonymous bool  // gtid_mode is not ON
-	encrypts  bool  // it has TLS
+	purged    gtid.List // the part of its history that is in no binary log
+	ajar      bool      // read_only is on, but super_read_only is off
+	anonymous bool      // gtid_mode is not ON
+	encrypts  bool      // it has TLS
 }
 
 // A source is the server that a replica reads from. Without one, host is empty.
@@ -56,7 +59,7 @@ type source struct {
 	applying  bool
 	byGTID    bool
 	filter    string // the name of a replication filter that is set
-	received  gtids
+	received  gtid.List
 	ioErrno   uint64
 	ioError   string
 	sqlError  string
@@ -90,7 +93,7 @@ func (mariaDB) readFacts(ctx context.Context, s *session) (f facts, err error) {
 	if err != nil {
 		return facts{}, err
 	}
-	received, err := parseGTIDs(r["Gtid_IO_Pos"])
+	received, err := gtid.Parse(r["Gtid_IO_Pos"])
 	if err != nil {
 		return facts{}, err
 	}
@@ -105,12 +108,12 @@ func (mariaDB) readFacts(ctx context.Context, s *session) (f facts, err error) {
 	if err := f.readSemiSync(ctx, s, v); err != nil {
 		return facts{}, err
 	}
-	f.id, f.writable, f.cloning = uint32(v.number("id")), v["writable"] == "1", v["cloning"] == "1"
+	f.id, f.writable, f.cloning = uint32(v.Uint("id")), v["writable"] == "1", v["cloning"] == "1"
 	f.verified = s.version.AtLeast(11, 4, 0) && v["tls"] == "YES"
-	binlog, err1 := parseGTIDs(v["binlog"])
-	slave, err2 := parseGTIDs(v["slave"])
-	state, err3 := parseGTIDs(v["state"])
-	f.slavePos, f.applied, f.history = slave, farthest(binlog, slave), append(state, state.lacks(slave)...)
+	binlog, err1 := gtid.Parse(v["binlog"])
+	slave, err2 := gtid.Parse(v["slave"])
+	state, err3 := gtid.Parse(v["state"])
+	f.slavePos, f.applied, f.history = slave, gtid.Farthest(binlog, slave), append(state, state.Lacks(slave)...)
 	if !f.cloning {
 		f.record, err = readRecord(ctx, s)
 	}
@@ -121,32 +124,32 @@ func (mariaDB) readFacts(ctx context.Context, s *session) (f facts, err error) {
 }
 
 // readSemiSync sets the facts about semi-sync. v has the two variables that enable it, as semi and witness.
-func (f *facts) readSemiSync(ctx context.Context, s *session, v row) error {
+func (f *facts) readSemiSync(ctx context.Context, s *session, v sqlconn.Row) error {
 	status, err := s.variables(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync%'")
 	f.semiSync, f.witness = v["semi"] == "1" && status[s.spell("Rpl_semi_sync_master_status")] == "ON", v["witness"] == "1"
-	f.ackers, f.acking = int(status.number(s.spell("Rpl_semi_sync_master_clients"))), status[s.spell("Rpl_semi_sync_slave_status")] == "ON"
-	f.waiting = status.number(s.spell("Rpl_semi_sync_master_wait_sessions")) > 0
+	f.ackers, f.acking = int(status.Uint(s.spell("Rpl_semi_sync_master_clients"))), status[s.spell("Rpl_semi_sync_slave_status")] == "ON"
+	f.waiting = status.Uint(s.spell("Rpl_semi_sync_master_wait_sessions")) > 0
 	return err
 }
 
 var mariaDBColumns = strings.NewReplacer("Replica_", "Slave_", "Source_", "Master_")
 
 // replicaStatus returns the row of SHOW SLAVE STATUS, with MariaDB's column names.
-func (s *session) replicaStatus(ctx context.Context) (row, error) {
+func (s *session) replicaStatus(ctx context.Context) (sqlconn.Row, error) {
 	r, err := s.one(ctx, s.spell("SHOW SLAVE STATUS"))
-	renamed := make(row, len(r))
+	renamed := make(sqlconn.Row, len(r))
 	for name, value := range r {
 		renamed[mariaDBColumns.Replace(name)] = value
 	}
 	return renamed, err
 }
 
-func newSource(r row, received gtids, byGTID bool) source {
+func newSource(r sqlconn.Row, received gtid.List, byGTID bool) source {
 	return source{
-		host: r["Master_Host"], port: int(r.number("Master_Port")), id: uint32(r.number("Master_Server_Id")),
+		host: r["Master_Host"], port: int(r.Uint("Master_Port")), id: uint32(r.Uint("Master_Server_Id")),
 		io: r["Slave_IO_Running"], applying: r["Slave_SQL_Running"] == "Yes", byGTID: byGTID, received: received, filter: filterIn(r),
-		ioErrno: r.number("Last_IO_Errno"), ioError: r["Last_IO_Error"], sqlError: r["Last_SQL_Error"],
-		relayFile: r["Relay_Log_File"], relayPos: r.number("Relay_Log_Pos"), logFile: r["Master_Log_File"], logPos: r.number("Read_Master_Log_Pos"),
+		ioErrno: r.Uint("Last_IO_Errno"), ioError: r["Last_IO_Error"], sqlError: r["Last_SQL_Error"],
+		relayFile: r["Relay_Log_File"], relayPos: r.Uint("Relay_Log_Pos"), logFile: r["Master_Log_File"], logPos: r.Uint("Read_Master_Log_Pos"),
 	}
 }
 
@@ -157,7 +160,7 @@ var filters = []string{
 }
 
 // filterIn returns the name of a filter that is set in a row of SHOW SLAVE STATUS, or "".
-func filterIn(r row) string {
+func filterIn(r sqlconn.Row) string {
 	if i := slices.IndexFunc(filters, func(name string) bool { return r[name] != "" }); i >= 0 {
 		return strings.ToLower(filters[i])
 	}
@@ -185,44 +188,44 @@ func (s *server) follows(other *server) bool {
 
 // errant reports whether s is a replica with transactions that were written on it directly.
 func (s *server) errant() bool {
-	return s.source.host != "" && !s.claims() && slices.ContainsFunc(s.applied, func(g gtid) bool { return s.wrote(g) && !s.slavePos.has(g) })
+	return s.source.host != "" && !s.claims() && slices.ContainsFunc(s.applied, func(g gtid.ID) bool { return s.wrote(g) && !s.slavePos.Has(g) })
 }
 
 // wrote reports whether the transactions g originated on this server.
-func (f *facts) wrote(g gtid) bool {
-	if source := g.interval.Source; source != "" {
+func (f *facts) wrote(g gtid.ID) bool {
+	if source := g.Interval.Source; source != "" {
 		return f.uuid != "" && strings.HasPrefix(source, f.uuid)
 	}
-	return g.server == f.id
+	return g.Server == f.id
 }
 
 // written returns the GTIDs in l that originated on this server, as a primary or as a replica.
-func (f *facts) written(l gtids) gtids {
-	return slices.DeleteFunc(slices.Clone(l), func(g gtid) bool { return !f.wrote(g) })
+func (f *facts) written(l gtid.List) gtid.List {
+	return slices.DeleteFunc(slices.Clone(l), func(g gtid.ID) bool { return !f.wrote(g) })
 }
 
 // strays identifies the transactions of an errant replica: on MariaDB by its position, and on MySQL by their set.
-func (s *server) strays() gtids {
-	if s.applied.isSet() {
-		return s.slavePos.lacks(s.applied)
+func (s *server) strays() gtid.List {
+	if s.applied.IsSet() {
+		return s.slavePos.Lacks(s.applied)
 	}
 	return s.applied
 }
 
 // reach returns the position up to which s has received the primary's transactions, its relay log included.
-func (s *server) reach() gtids {
+func (s *server) reach() gtid.List {
 	if s.errant() {
-		return farthest(s.source.received, s.slavePos)
+		return gtid.Farthest(s.source.received, s.slavePos)
 	}
-	return farthest(s.applied, s.source.received)
+	return gtid.Farthest(s.applied, s.source.received)
 }
 
 // holds returns the server's GTID history, its relay log included.
-func (s *server) holds() gtids { return slices.Concat(s.history, s.source.received) }
+func (s *server) holds() gtid.List { return slices.Concat(s.history, s.source.received) }
 
 // shared returns the part of the primary's GTID history that s may legitimately have. That is all of it, unless s has missed
 // this primary's promotion. Then it is the history at the time of the promotion.
-func (s *server) shared(primary *server) gtids {
+func (s *server) shared(primary *server) gtid.List {
 	if s.usable() && s.record.epoch < primary.record.epoch && !s.follows(primary) {
 		return primary.record.fork
 	}
@@ -231,9 +234,9 @@ func (s *server) shared(primary *server) gtids {
 
 // own returns the GTIDs in the history of s that the given history lacks. Each is the last of a run of transactions that
 // only s has.
-func (s *server) own(history gtids) gtids {
-	if s.history.isSet() {
-		return history.lacks(s.history)
+func (s *server) own(history gtid.List) gtid.List {
+	if s.history.IsSet() {
+		return history.Lacks(s.history)
 	}
-	return slices.DeleteFunc(history.lacks(s.history), func(g gtid) bool { return g.server != s.id && !slices.Contains(s.applied, g) })
+	return slices.DeleteFunc(history.Lacks(s.history), func(g gtid.ID) bool { return g.Server != s.id && !slices.Contains(s.applied, g) })
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A setting is a line of the server's option file. Its value is spelled as SHOW VARIABLES prints it.
@@ -26,7 +28,7 @@ var purgeSetting = setting{"loose_slave_connections_needed_for_purge", "0", "Let
 
 func (s *server) letLogsExpire(ctx context.Context) error {
 	err := s.do(ctx, "let its binary logs expire", "SET GLOBAL slave_connections_needed_for_purge=0")
-	if isError(err, errUnknownVariable) {
+	if sqlconn.IsError(err, sqlconn.CodeUnknownVariable) {
 		return nil
 	}
 	return err
@@ -34,7 +36,7 @@ func (s *server) letLogsExpire(ctx context.Context) error {
 
 // settingsInForce returns the local server's global variables. If skip_slave_start is not among them, it derives
 // that value from the server's startup options.
-func (s *server) settingsInForce(ctx context.Context) (row, error) {
+func (s *server) settingsInForce(ctx context.Context) (sqlconn.Row, error) {
 	now, err := s.variables(ctx, "SHOW GLOBAL VARIABLES")
 	if err != nil {
 		return nil, err
@@ -69,7 +71,7 @@ func (mariaDB) safety() []setting {
 
 // settings returns the settings that the local server needs, given its current variables (now). It keeps the server
 // ID and log names of a server that replicates already.
-func (c *Cluster) settings(now row, skipNames bool) []setting {
+func (c *Cluster) settings(now sqlconn.Row, skipNames bool) []setting {
 	id := now["server_id"]
 	if id == "1" && c.self.source.host == "" && len(c.self.history) == 0 {
 		id = fmt.Sprint(c.freeID())
@@ -81,7 +83,7 @@ func (c *Cluster) settings(now row, skipNames bool) []setting {
 	return list
 }
 
-func (m mariaDB) settings(c *Cluster, now row) []setting {
+func (m mariaDB) settings(c *Cluster, now sqlconn.Row) []setting {
 	// With another name, replication would not start again if init has to restore the old settings.
 	relayLog := strings.TrimSuffix(c.self.source.relayFile, filepath.Ext(c.self.source.relayFile))
 	return append([]setting{
@@ -92,7 +94,7 @@ func (m mariaDB) settings(c *Cluster, now row) []setting {
 		{"relay_log", cmp.Or(current(now, "relay_log"), relayLog, "mariadb-relay"), "The same for the relay log."},
 		{"relay_log_recovery", "ON", "After a crash, fetch the relay log again."},
 		{"skip_slave_start", "OFF", "A replica that restarts goes on replicating without a command."},
-		{"slave_parallel_threads", fmt.Sprint(max(8, now.number("slave_parallel_threads"))), "Apply transactions in parallel. Lag makes a failover slow."},
+		{"slave_parallel_threads", fmt.Sprint(max(8, now.Uint("slave_parallel_threads"))), "Apply transactions in parallel. Lag makes a failover slow."},
 		{"slave_net_timeout", "5", "Reconnect to a primary that is silent for this many seconds."},
 		{"rpl_semi_sync_slave_kill_conn_timeout", "1", "Do not wait long for a dead primary when replication stops."},
 		{"tcp_keepalive_time", "30", "End the sessions of clients that a director has reset."},
@@ -111,7 +113,7 @@ func (c *Cluster) freeID() uint32 {
 }
 
 // current returns the value of the named setting from a server's variables (now), spelled as in an option file.
-func current(now row, name string) string {
+func current(now sqlconn.Row, name string) string {
 	switch name {
 	case "log_bin", "relay_log":
 		return strings.TrimPrefix(now[name+"_basename"], now["datadir"])
@@ -128,7 +130,7 @@ type Change struct {
 	To   string `json:"to"`
 }
 
-func changes(now row, wanted []setting) (list []Change) {
+func changes(now sqlconn.Row, wanted []setting) (list []Change) {
 	for _, s := range wanted {
 		if is := current(now, s.name); is != s.value {
 			list = append(list, Change{s.name, is, s.value})

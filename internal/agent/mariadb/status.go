@@ -84,7 +84,7 @@ func (c *Cluster) describe(beating bool) Status {
 			SemiSync: s.semiSync || s.witness && s.acking && s.source.io == "Yes", Position: s.applied.String(),
 		}
 		if line.Role == RoleReplica && p != nil {
-			line.Behind = new(s.applied.behind(p.applied))
+			line.Behind = new(s.applied.Behind(p.applied))
 			if beating {
 				line.Lag = new(max(0, p.record.heartbeat-s.record.heartbeat).Seconds())
 			}

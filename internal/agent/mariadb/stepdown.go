@@ -54,7 +54,7 @@ func (l servers) bestSuccessor(old *server, avoid wire.Unused) (best *server, er
 		}
 		if refusal := avoid.Check(s.Name); refusal != nil {
 			err = refusal
-		} else if best == nil || best.applied.behind(s.applied) > 0 {
+		} else if best == nil || best.applied.Behind(s.applied) > 0 {
 			best = s
 		}
 	}

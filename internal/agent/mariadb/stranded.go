@@ -3,6 +3,8 @@ package mariadb
 import (
 	"context"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
 // aheadOf reports whether the replica s has a higher position than its primary p, as after RESET MASTER on p. s then
@@ -10,11 +12,11 @@ import (
 // state of p after that of s.
 func (s *server) aheadOf(p *server) bool {
 	if p.uuid != "" {
-		return s.follows(p) && p.writable && p.applied.behind(p.written(s.reach())) > 0
+		return s.follows(p) && p.writable && p.applied.Behind(p.written(s.reach())) > 0
 	}
-	return s.follows(p) && p.writable && slices.ContainsFunc(s.reach(), func(g gtid) bool {
-		last := p.applied.last(g.domain)
-		return last > 0 && last < g.seq
+	return s.follows(p) && p.writable && slices.ContainsFunc(s.reach(), func(g gtid.ID) bool {
+		last := p.applied.LastSeq(g.Domain)
+		return last > 0 && last < g.Seq
 	})
 }
 
@@ -22,16 +24,16 @@ func (s *server) aheadOf(p *server) bool {
 // there. By default, a dump of a server with GTIDs turns the log off and adds to gtid_purged, and MySQL compares that set only
 // when a replica connects. The caller must have read the state of s after that of p.
 func (s *server) skipped(p *server) bool {
-	return s.follows(p) && s.source.io == "Yes" && s.source.byGTID && s.holds().behind(p.purged) > 0
+	return s.follows(p) && s.source.io == "Yes" && s.source.byGTID && s.holds().Behind(p.purged) > 0
 }
 
 // foreign returns the transactions of the MySQL replica s that its primary p lacks, and that neither of them has written.
 // They come from SET gtid_next, a replayed binary log or a dump. The caller must have read the state of p after that of s.
-func (s *server) foreign(p *server) gtids {
+func (s *server) foreign(p *server) gtid.List {
 	if p.uuid == "" || !s.follows(p) || !p.writable {
 		return nil
 	}
-	return slices.DeleteFunc(p.applied.lacks(s.applied), func(g gtid) bool { return s.wrote(g) || p.wrote(g) })
+	return slices.DeleteFunc(p.applied.Lacks(s.applied), func(g gtid.ID) bool { return s.wrote(g) || p.wrote(g) })
 }
 
 // mismatched reports whether the replica s has missed transactions of its primary p for good.
@@ -89,7 +91,7 @@ func (s *server) broken() bool {
 type reading struct {
 	file    string
 	offset  uint64
-	primary gtids
+	primary gtid.List
 }
 
 func (s *server) reading(p *server) reading {
@@ -99,5 +101,5 @@ func (s *server) reading(p *server) reading {
 // standsAt reports whether the replica s is stalled: it is connected but has received nothing since the snapshot r was
 // taken, although the primary had more transactions then.
 func (s *server) standsAt(r reading) bool {
-	return s.source.io == "Yes" && s.source.logFile == r.file && s.source.logPos == r.offset && s.reach().behind(r.primary) > 0
+	return s.source.io == "Yes" && s.source.logFile == r.file && s.source.logPos == r.offset && s.reach().Behind(r.primary) > 0
 }

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -19,7 +20,7 @@ type busyPair struct {
 func (b busyPair) readFacts(context.Context, *session) (facts, error) {
 	*b.commits++
 	f := b.facts
-	f.applied = gtids{{server: 1, seq: *b.commits}}
+	f.applied = gtid.List{{Server: 1, Seq: *b.commits}}
 	return f, nil
 }
 

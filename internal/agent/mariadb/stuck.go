@@ -13,7 +13,7 @@ const stuckAfter = time.Second
 // holdsUp reports whether a commit on the primary p waits for a semi-sync acknowledgement from the replica s, although s has
 // already received it.
 func (s *server) holdsUp(p *server) bool {
-	return p.waiting && s.follows(p) && s.witness && s.acking && s.source.io == "Yes" && s.reach().behind(p.applied) == 0
+	return p.waiting && s.follows(p) && s.witness && s.acking && s.source.io == "Yes" && s.reach().Behind(p.applied) == 0
 }
 
 // unstick frees commits on the primary p that the replica s received before it reconnected. The replica never acknowledges such
@@ -29,7 +29,7 @@ func (s *server) unstick(ctx context.Context, p *server) (bool, error) {
 	before := p.applied
 	err := poll(ctx, stuckAfter, func() (bool, error) {
 		err := errors.Join(s.look(ctx), p.look(ctx))
-		return !s.holdsUp(p) || before.behind(p.applied) > 0, err
+		return !s.holdsUp(p) || before.Behind(p.applied) > 0, err
 	})
 	if !errors.Is(err, errTooSlow) {
 		return false, err

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // DefaultCatchUpTimeout is how long a switchover waits for the replica to catch up, unless the user chooses.
@@ -96,7 +98,7 @@ func (l servers) successor(old *server, to string) (best *server, err error) {
 		fit = fit.without(fit.where(l.differs)...)
 	}
 	for _, s := range fit {
-		if s.Name == to || to == "" && (best == nil || best.applied.behind(s.applied) > 0) {
+		if s.Name == to || to == "" && (best == nil || best.applied.Behind(s.applied) > 0) {
 			best = s
 		}
 	}
@@ -122,7 +124,7 @@ func (c *Cluster) approach(ctx context.Context, old, next *server, timeout time.
 		begin := time.Now()
 		err := c.apply(ctx, next, old.applied, time.Until(deadline))
 		if errors.Is(err, errTooSlow) {
-			return fmt.Errorf("%s is still %s behind after %s", next.Name, transactions(next.applied.behind(old.applied)), timeout)
+			return fmt.Errorf("%s is still %s behind after %s", next.Name, transactions(next.applied.Behind(old.applied)), timeout)
 		}
 		if err != nil || time.Since(begin) < enough {
 			return err
@@ -149,11 +151,11 @@ func (c *Cluster) handOver(ctx context.Context, old, next *server) error {
 		err = old.look(ctx)
 	}
 	switch {
-	case isError(err, errLockWait):
+	case sqlconn.IsError(err, sqlconn.CodeLockWait):
 		err = errors.New("a long write or LOCK TABLES is in the way (see SHOW PROCESSLIST)")
 	case errors.Is(err, errTooSlow):
 		err = fmt.Errorf("%s did not apply the last transactions within %s", next.Name, pauseLimit)
-	case err == nil && position.behind(old.applied) > 0:
+	case err == nil && position.Behind(old.applied) > 0:
 		err = errors.New("an account with READ_ONLY ADMIN, such as root, keeps writing")
 	case err == nil:
 		return nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
@@ -33,7 +34,7 @@ func (s *server) checkTwoWay(ctx context.Context) error {
 	if err := errors.Join(sleep.For(ctx, quietTime), s.look(ctx)); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(before.lacks(s.history), func(g gtid) bool { return !s.wrote(g) }) {
+	if slices.ContainsFunc(before.Lacks(s.history), func(g gtid.ID) bool { return !s.wrote(g) }) {
 		return fmt.Errorf("%s takes writes too: send all writes to %s first", host, s.Name)
 	}
 	return nil

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -15,15 +17,15 @@ var upkeepPattern = lazy.Compile("(?is)^(use `([^`]|``)*`; )?(\\s|/\\*[^!M][^*]*
 type logMark struct {
 	file    string
 	offset  uint64
-	history gtids
+	history gtid.List
 }
 
 // An upkeep describes a replica's errant transactions when all are maintenance statements (FLUSH, ANALYZE, OPTIMIZE),
 // which change no row. Each took a sequence number that the primary uses too, so gtid_strict_mode stops replication.
 type upkeep struct {
-	written gtids // the result of server.written when the statements were found
-	last    gtids // the last such statement in each domain
-	earlier gtids // the replica's last transactions from when it was a primary, which the statements hide in its history
+	written gtid.List // the result of server.written when the statements were found
+	last    gtid.List // the last such statement in each domain
+	earlier gtid.List // the replica's last transactions from when it was a primary, which the statements hide in its history
 }
 
 func (mariaDB) findUpkeep(ctx context.Context, s, p *server, mark logMark) *upkeep {
@@ -39,23 +41,23 @@ func (mariaDB) findUpkeep(ctx context.Context, s, p *server, mark logMark) *upke
 // A search scans a replica's binary log for strays: the locally written transactions that the function stray selects.
 type search struct {
 	*server
-	stray func(gtid) bool
+	stray func(gtid.ID) bool
 }
 
 // sinceStop returns a binary log search that selects the transactions written directly on the replica s after the last
 // replicated transaction that it applied.
 func (s *server) sinceStop() search {
-	return search{s, func(g gtid) bool { return g.server == s.id && g.seq > s.slavePos.last(g.domain) }}
+	return search{s, func(g gtid.ID) bool { return g.Server == s.id && g.Seq > s.slavePos.LastSeq(g.Domain) }}
 }
 
 // against returns a search for all transactions written on s that the primary p lacks. They may precede replicated
 // transactions, because without gtid_strict_mode a replica keeps applying after a local write.
 func (s *server) against(p *server) search {
-	return search{s, func(g gtid) bool { return g.server == s.id && !s.shared(p).has(g) }}
+	return search{s, func(g gtid.ID) bool { return g.Server == s.id && !s.shared(p).Has(g) }}
 }
 
-func (s search) last() gtids {
-	return slices.DeleteFunc(slices.Clone(s.history), func(g gtid) bool { return !s.stray(g) })
+func (s search) last() gtid.List {
+	return slices.DeleteFunc(slices.Clone(s.history), func(g gtid.ID) bool { return !s.stray(g) })
 }
 
 // upkeep describes the locally written transactions that the search selects, if all are maintenance statements, such as
@@ -67,7 +69,7 @@ func (s search) upkeep(ctx context.Context) *upkeep {
 	}
 	for i, file := range slices.Backward(files) {
 		mark := logMark{offset: firstEvent}
-		err := s.each(ctx, func(event row) {
+		err := s.each(ctx, func(event sqlconn.Row) {
 			if event["Event_type"] == "Gtid_list" {
 				mark.history = eventGTIDs(event)
 			}
@@ -88,7 +90,7 @@ func (s search) upkeep(ctx context.Context) *upkeep {
 func (s search) upkeepAfter(ctx context.Context, mark logMark) *upkeep {
 	files, _ := s.column(ctx, "Log_name", "SHOW BINARY LOGS") // without them, upkeep asks again
 	if i := slices.Index(files, mark.file); i >= 0 {
-		if u, strays := s.read(ctx, files[i:], mark); strays == s.slavePos.behind(s.last()) {
+		if u, strays := s.read(ctx, files[i:], mark); strays == s.slavePos.Behind(s.last()) {
 			return u
 		}
 	}
@@ -102,12 +104,12 @@ const firstEvent = 4
 // (strays). The result u describes them. It is nil unless all are maintenance statements, and the scan found the last stray
 // of each GTID domain. If a log can't be read, read returns nil and 0.
 func (s search) read(ctx context.Context, files []string, from logMark) (u *upkeep, strays uint64) {
-	earlier, newest := map[uint32]gtid{}, map[uint32]gtid{}
-	note := func(g gtid) bool {
+	earlier, newest := map[uint32]gtid.ID{}, map[uint32]gtid.ID{}
+	note := func(g gtid.ID) bool {
 		if s.stray(g) {
-			newest[g.domain] = g
-		} else if g.server == s.id && g.seq > earlier[g.domain].seq {
-			earlier[g.domain] = g
+			newest[g.Domain] = g
+		} else if g.Server == s.id && g.Seq > earlier[g.Domain].Seq {
+			earlier[g.Domain] = g
 		}
 		return s.stray(g)
 	}
@@ -117,7 +119,7 @@ func (s search) read(ctx context.Context, files []string, from logMark) (u *upke
 	var harmless uint64
 	var opened bool // the last event began a stray
 	for _, file := range files {
-		err := s.each(ctx, func(event row) {
+		err := s.each(ctx, func(event sqlconn.Row) {
 			if opened && event["Event_type"] == "Query" && upkeepPattern.MatchString(event["Info"]) {
 				harmless++
 			}
@@ -132,10 +134,10 @@ func (s search) read(ctx context.Context, files []string, from logMark) (u *upke
 	}
 	u = &upkeep{written: s.written(s.history), last: s.last()}
 	for _, g := range u.last {
-		if harmless != strays || newest[g.domain] != g {
+		if harmless != strays || newest[g.Domain] != g {
 			return nil, strays
 		}
-		if old, ok := earlier[g.domain]; ok {
+		if old, ok := earlier[g.Domain]; ok {
 			u.earlier = append(u.earlier, old)
 		}
 	}

@@ -47,7 +47,7 @@ func (l servers) verified() verified {
 	if best == nil {
 		best = &server{}
 		for _, s := range l.usable() {
-			if s.record.epoch == l.latest().epoch && best.applied.behind(s.applied) > 0 {
+			if s.record.epoch == l.latest().epoch && best.applied.Behind(s.applied) > 0 {
 				best = s
 			}
 		}

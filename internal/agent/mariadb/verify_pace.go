@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
@@ -26,7 +27,7 @@ type pacer struct {
 
 	busy     bool // in the last period
 	period   time.Time
-	position gtids // when that began
+	position gtid.List // when that began
 }
 
 func newPacer(p *server) *pacer {
@@ -34,7 +35,7 @@ func newPacer(p *server) *pacer {
 }
 
 func (p *pacer) rest(ctx context.Context, pause time.Duration) error {
-	commits, passed := p.position.behind(p.primary.applied), time.Since(p.period)
+	commits, passed := p.position.Behind(p.primary.applied), time.Since(p.period)
 	busy := float64(commits) > idleRate*max(passed.Seconds(), 1)
 	if passed >= time.Second {
 		p.busy, p.period, p.position = busy, time.Now(), p.primary.applied
@@ -64,7 +65,7 @@ func (p *pacer) catchUp(ctx context.Context, s *server, limit time.Duration) err
 		p.working = p.working.Add(time.Since(begin))
 		_ = s.look(ctx) // checkApplies reports it
 		// s.applied includes a transaction that is logged, but not visible yet.
-		if err := s.checkApplies(p.primary); err != nil || s.slavePos.behind(p.primary.applied) == 0 {
+		if err := s.checkApplies(p.primary); err != nil || s.slavePos.Behind(p.primary.applied) == 0 {
 			return err
 		}
 		if time.Until(deadline) <= 0 {
@@ -77,7 +78,7 @@ func (p *pacer) catchUp(ctx context.Context, s *server, limit time.Duration) err
 }
 
 // awaitPosition only spares the server some polls. The caller must check the position.
-func (s *server) awaitPosition(ctx context.Context, position gtids, limit time.Duration) {
+func (s *server) awaitPosition(ctx context.Context, position gtid.List, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit+answerTimeout)
 	defer cancel()
 	_ = s.exec(ctx, s.spell("DO MASTER_GTID_WAIT(?, ?)"), position.String(), max(limit.Seconds(), 0.001)) // for MySQL, 0 is no limit

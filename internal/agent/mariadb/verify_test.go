@@ -12,6 +12,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/text/glob"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -181,7 +182,7 @@ func TestPacer(t *testing.T) {
 			{"idle again", 0, 1000 * ms, 0, 0},
 		} {
 			commits += step.commits
-			p.primary.applied = gtids{{seq: commits}}
+			p.primary.applied = gtid.List{{Seq: commits}}
 			time.Sleep(step.work)
 			begin := time.Now()
 			if must.NoError(t, p.rest(t.Context(), step.atLeast)); time.Since(begin) != step.want {

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"maps"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A server logs the rows of an XA transaction at XA PREPARE, but no snapshot shows them before XA COMMIT. A copy from in
@@ -28,9 +30,9 @@ func awaitXA(ctx context.Context, job func() error) (err error) {
 func (s *session) prepared(ctx context.Context) (ids []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
 	defer cancel()
-	err = s.each(ctx, func(r row) {
-		n := min(int(r.number("gtrid_length")), len(r["data"]))
-		ids = append(ids, fmt.Sprintf("x'%x', x'%x', %d", r["data"][:n], r["data"][n:], r.number("formatID")))
+	err = s.each(ctx, func(r sqlconn.Row) {
+		n := min(int(r.Uint("gtrid_length")), len(r["data"]))
+		ids = append(ids, fmt.Sprintf("x'%x', x'%x', %d", r["data"][:n], r["data"][n:], r.Uint("formatID")))
 	}, "XA RECOVER")
 	return ids, err
 }
@@ -61,7 +63,7 @@ func (s *server) rollBackPrepared(ctx context.Context) error {
 	const errRolledBack = 1402 // MariaDB's answer if the transaction has changed nothing
 	ids, err := s.prepared(ctx)
 	for _, id := range ids {
-		if err := s.do(ctx, "roll back the XA transaction "+id, "XA ROLLBACK "+id); err != nil && !isError(err, errRolledBack) {
+		if err := s.do(ctx, "roll back the XA transaction "+id, "XA ROLLBACK "+id); err != nil && !sqlconn.IsError(err, errRolledBack) {
 			return err
 		}
 	}

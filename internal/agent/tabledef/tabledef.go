@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -17,7 +18,7 @@ const Columns = `SELECT table_schema db, table_name tbl, column_name name, data_
 // A Table is a table on a server. Query must use one session, which may create a temporary table.
 type Table struct {
 	Database, Name string
-	Query          func(ctx context.Context, query string) ([]map[string]string, error)
+	Query          func(ctx context.Context, query string) ([]sqlconn.Row, error)
 }
 
 const quotedText = `'(?:[^'\\]|''|\\.)*'`
@@ -35,8 +36,8 @@ func Fillable(definitions string) string { return archiveCounter.ReplaceAllStrin
 
 // Correct corrects one column in the output of SHOW CREATE TABLE. The server prints defaults and the members of an ENUM or
 // SET in utf8mb3, with a question mark for an emoji or a binary byte, and rounds the default of a FLOAT.
-func (t Table) Correct(ctx context.Context, column map[string]string, create string) (_ string, err error) {
-	name, kind := quote(column["name"]), column["kind"]
+func (t Table) Correct(ctx context.Context, column sqlconn.Row, create string) (_ string, err error) {
+	name, kind := sqlconn.QuoteName(column["name"]), column["kind"]
 	if kind != "float" && !strings.Contains(column["type"]+column["value"], "?") {
 		return create, nil
 	}
@@ -55,14 +56,14 @@ func (t Table) Correct(ctx context.Context, column map[string]string, create str
 	// The default of a TEXT or BLOB is an expression, which is printed as it is. MySQL prints a difficult default in hexadecimal.
 	if between != "" && value != "" && !strings.HasPrefix(value, "0x") && !strings.HasSuffix(kind, "text") && !strings.HasSuffix(kind, "blob") {
 		// DEFAULT needs a row, and an outer join makes it NULL unless the table is a derived one.
-		source := fmt.Sprintf(" FROM (SELECT 1) one LEFT JOIN (SELECT %s FROM %s LIMIT 1) t ON TRUE", name, quote(t.Database, t.Name))
+		source := fmt.Sprintf(" FROM (SELECT 1) one LEFT JOIN (SELECT %s FROM %s LIMIT 1) t ON TRUE", name, sqlconn.QuoteName(t.Database, t.Name))
 		read := "CONCAT('_', CHARSET(" + name + "), ' X''', HEX(CAST(DEFAULT(" + name + ") AS BINARY)), '''')"
 		if kind == "float" {
 			read = "CAST(DEFAULT(" + name + ") AS DOUBLE)"
 		}
 		r, err := t.row(ctx, "SELECT "+read+" value"+source)
 		if err == nil && r["value"] == "" { // in MySQL, an outer join makes it NULL for a NOT NULL column
-			r, err = t.row(ctx, "SELECT COUNT(*), "+read+" value FROM "+quote(t.Database, t.Name))
+			r, err = t.row(ctx, "SELECT COUNT(*), "+read+" value FROM "+sqlconn.QuoteName(t.Database, t.Name))
 		}
 		if err != nil {
 			return "", err
@@ -82,8 +83,8 @@ func (t Table) members(ctx context.Context, column, kind string, count int) (str
 			numbers = append(numbers, fmt.Sprintf("(%d)", i+1))
 		}
 	}
-	probe := quote(t.Database, "drover_members")
-	err := t.exec(ctx, "DROP TEMPORARY TABLE IF EXISTS "+probe, "CREATE TEMPORARY TABLE "+probe+" SELECT "+column+" m FROM "+quote(t.Database, t.Name)+" LIMIT 0",
+	probe := sqlconn.QuoteName(t.Database, "drover_members")
+	err := t.exec(ctx, "DROP TEMPORARY TABLE IF EXISTS "+probe, "CREATE TEMPORARY TABLE "+probe+" SELECT "+column+" m FROM "+sqlconn.QuoteName(t.Database, t.Name)+" LIMIT 0",
 		"INSERT INTO "+probe+" (m) VALUES "+strings.Join(numbers, ","))
 	if err != nil {
 		return "", err
@@ -99,7 +100,7 @@ func (t Table) members(ctx context.Context, column, kind string, count int) (str
 	return kind + "(" + strings.Join(all, ",") + ")", t.exec(ctx, "DROP TEMPORARY TABLE "+probe)
 }
 
-func (t Table) row(ctx context.Context, query string) (map[string]string, error) {
+func (t Table) row(ctx context.Context, query string) (sqlconn.Row, error) {
 	rows, err := t.Query(ctx, query)
 	if len(rows) == 0 {
 		return nil, err
@@ -114,11 +115,4 @@ func (t Table) exec(ctx context.Context, statements ...string) error {
 		}
 	}
 	return nil
-}
-
-func quote(names ...string) string {
-	for i, name := range names {
-		names[i] = "`" + strings.ReplaceAll(name, "`", "``") + "`"
-	}
-	return strings.Join(names, ".")
 }

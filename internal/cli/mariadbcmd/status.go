@@ -12,7 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/human"
 	"github.com/drover-lvs/drover/internal/cli/ui"
 	"github.com/drover-lvs/drover/internal/cli/usage"
-	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
 func (m *mariadbCommands) statusCommand() *cobra.Command {
@@ -102,7 +102,7 @@ func unseenServers(s *mariadb.Status) string {
 
 // positionText returns a GTID position for a table. Of MySQL's sets, which are too long for that, it returns the size.
 func positionText(position string) string {
-	if set, err := flavor.ParseGTIDSet(position); err == nil && len(set) > 0 {
+	if set, err := gtid.ParseSet(position); err == nil && len(set) > 0 {
 		return human.Number(set.Count())
 	}
 	return position

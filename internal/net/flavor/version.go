@@ -1,4 +1,4 @@
-// Package flavor tells MariaDB from MySQL, and calculates with MySQL's GTID sets.
+// Package flavor tells MariaDB from MySQL, and compares their versions.
 package flavor
 
 import (

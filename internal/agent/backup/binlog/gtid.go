@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
 // GTIDs maps each MariaDB replication domain to the sequence number of its last transaction.
@@ -26,21 +26,19 @@ func (g GTIDs) add(e event) {
 // A history is the transactions that a server has committed. One of its fields is in use, depending on the flavor.
 type history struct {
 	domains GTIDs
-	set     flavor.GTIDSet
+	set     gtid.Set
 }
 
 // parseHistory reads a MariaDB position or a MySQL GTID set.
 func parseHistory(text string) history {
 	h := history{domains: GTIDs{}}
 	if strings.Contains(text, ":") {
-		h.set, _ = flavor.ParseGTIDSet(text) // an empty set leads into no log
+		h.set, _ = gtid.ParseSet(text) // an empty set leads into no log
 		return h
 	}
-	for one := range strings.SplitSeq(text, ",") {
-		var domain, server uint32
-		var number uint64
-		if _, err := fmt.Sscanf(one, "%d-%d-%d", &domain, &server, &number); err == nil {
-			h.domains[domain] = number
+	for word := range strings.SplitSeq(text, ",") {
+		if g, ok := gtid.Scan(word); ok {
+			h.domains[g.Domain] = g.Seq
 		}
 	}
 	return h
@@ -68,7 +66,7 @@ func (l *Log) beginsBefore(h history) bool {
 
 // gtidSet returns the GTIDs in MySQL's Gtid_event or Previous_gtids_event. It does not read tagged GTIDs, so a replica's backup
 // that has any goes on with the replica's own logs only.
-func (e event) gtidSet() flavor.GTIDSet {
+func (e event) gtidSet() gtid.Set {
 	const uuidSize = 16
 	uuid := func(b []byte) string {
 		return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:uuidSize])
@@ -76,18 +74,18 @@ func (e event) gtidSet() flavor.GTIDSet {
 	b := e.body
 	if e.kind == mysqlGTIDEvent && len(b) >= 1+uuidSize+8 { // after a byte of flags
 		number := little.Uint64(b[1+uuidSize:])
-		return flavor.GTIDSet{{Source: uuid(b[1:]), First: number, Last: number}}
+		return gtid.Set{{Source: uuid(b[1:]), First: number, Last: number}}
 	}
 	if e.kind != previousGTIDsEvent || len(b) < 8 || b[7] != 0 { // the top byte of the count marks the format with tags
 		return nil
 	}
-	var all []flavor.Interval
+	var all []gtid.Interval
 	sources := little.Uint64(b)
 	for b = b[8:]; sources > 0 && len(b) >= uuidSize+8; sources-- {
 		source, intervals := uuid(b), little.Uint64(b[uuidSize:])
 		for b = b[uuidSize+8:]; intervals > 0 && len(b) >= 16; intervals, b = intervals-1, b[16:] {
-			all = append(all, flavor.Interval{Source: source, First: little.Uint64(b), Last: little.Uint64(b[8:]) - 1})
+			all = append(all, gtid.Interval{Source: source, First: little.Uint64(b), Last: little.Uint64(b[8:]) - 1})
 		}
 	}
-	return flavor.NewGTIDSet(all...)
+	return gtid.NewSet(all...)
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // An AdminPort is a way into a server of drover mariadb that does not count against max_connections.
@@ -14,35 +16,32 @@ type AdminPort struct {
 	User, Password string
 }
 
-// A login says where and as whom to connect.
-type login struct{ network, address, user, password string }
-
 // adminLogin returns the login for the admin port, if the account's server has one.
-func (a Account) adminLogin() (login, bool) {
+func (a Account) adminLogin() (sqlconn.Login, bool) {
 	if a.AdminPort == nil {
-		return login{}, false
+		return sqlconn.Login{}, false
 	}
 	p := a.AdminPort()
 	if p == nil {
-		return login{}, false
+		return sqlconn.Login{}, false
 	}
 	ours, _ := os.Stat(a.Socket) // a missing socket equals none
 	theirs, _ := os.Stat(p.Socket)
-	return login{"tcp", p.Address.String(), p.User, p.Password}, os.SameFile(ours, theirs)
+	return sqlconn.Login{Network: "tcp", Address: p.Address.String(), User: p.User, Password: p.Password}, os.SameFile(ours, theirs)
 }
 
 // ConnectToRead is Connect for a backup: while clients use up max_connections, it logs in at the admin port. A restore can't
 // use that session, because its client programs need the socket.
 func (a Account) ConnectToRead(ctx context.Context) (*Conn, error) {
 	c, full := a.Connect(ctx)
-	if !isError(full, tooManyConnections) {
+	if !sqlconn.IsError(full, sqlconn.CodeTooManyConnections) {
 		return c, full
 	}
 	l, ok := a.adminLogin()
 	if !ok {
 		return nil, full
 	}
-	c, err := l.connect(ctx)
+	c, err := dial(ctx, l)
 	if err != nil {
 		return nil, fmt.Errorf("%w; at the admin port: %w", full, err)
 	}

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 func withAdminPort(socket, theirs string) Account {
@@ -32,11 +34,11 @@ func TestOnlyAFullServerIsAskedAtItsAdminPort(t *testing.T) {
 		answer  uint16
 		want    string
 	}{
-		{"full", withAdminPort(socket, socket+"/."), tooManyConnections, full + "; at the admin port: 192.0.2.1:3307"},
+		{"full", withAdminPort(socket, socket+"/."), sqlconn.CodeTooManyConnections, full + "; at the admin port: 192.0.2.1:3307"},
 		{"a wrong password", withAdminPort(socket, socket), 1045, "check user and password_file"},
-		{"the port of another server", withAdminPort(socket, socket+"/other"), tooManyConnections, full},
-		{"not managed", Account{Socket: socket, AdminPort: func() *AdminPort { return nil }}, tooManyConnections, full},
-		{"nobody to ask", Account{Socket: socket}, tooManyConnections, full},
+		{"the port of another server", withAdminPort(socket, socket+"/other"), sqlconn.CodeTooManyConnections, full},
+		{"not managed", Account{Socket: socket, AdminPort: func() *AdminPort { return nil }}, sqlconn.CodeTooManyConnections, full},
+		{"nobody to ask", Account{Socket: socket}, sqlconn.CodeTooManyConnections, full},
 	} {
 		mysql.RegisterDialContext("unix", func(context.Context, string) (net.Conn, error) { return nil, &mysql.MySQLError{Number: c.answer} })
 		if _, err := c.account.ConnectToRead(t.Context()); !strings.HasSuffix(fmt.Sprint(err), c.want) {

@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/blocks"
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
 	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A Job is one attempt to back up a server.
@@ -73,7 +74,7 @@ func (j Job) Pack(ctx context.Context, w io.Writer) (p Packed, err error) {
 }
 
 func (mariaDialect) pack(ctx context.Context, j Job, c *Conn, w io.Writer, p *Packed) (err error) {
-	if err := c.exec(ctx, checkpoint); err != nil && !refused(err) { // it needs SUPER, and only saves space
+	if err := c.exec(ctx, checkpoint); err != nil && !sqlconn.IsServerError(err) { // it needs SUPER, and only saves space
 		return err
 	}
 	frozen := errors.New("mariadb-backup never sent BACKUP STAGE END: expected MariaDB 10.6 or later")
@@ -116,7 +117,8 @@ func (j Job) run(ctx context.Context, w io.Writer, locked func()) error {
 	if err != nil {
 		return err
 	}
-	err = j.runAs(ctx, login{"unix", j.Account.Socket, j.Account.User, password}, w, locked)
+	local := sqlconn.Login{Network: "unix", Address: j.Account.Socket, User: j.Account.User, Password: password}
+	err = j.runAs(ctx, local, w, locked)
 	if _, failed := errors.AsType[connectError](err); failed {
 		if l, ok := j.Account.adminLogin(); ok {
 			return j.runAs(ctx, l, w, locked)
@@ -125,7 +127,7 @@ func (j Job) run(ctx context.Context, w io.Writer, locked func()) error {
 	return err
 }
 
-func (j Job) runAs(ctx context.Context, l login, w io.Writer, locked func()) error {
+func (j Job) runAs(ctx context.Context, l sqlconn.Login, w io.Writer, locked func()) error {
 	work, err := os.Open(j.Work)
 	if err != nil {
 		return err
@@ -138,7 +140,7 @@ func (j Job) runAs(ctx context.Context, l login, w io.Writer, locked func()) err
 	}
 	defer stop()
 	cmd := tool.Command(ctx, "mariadb-backup", "--no-defaults", "--backup", "--stream=mbstream", "--host=localhost", "--socket="+socket, "--skip-ssl",
-		"--skip-ssl-verify-server-cert", "--user="+l.user, "--extra-lsndir="+j.Work, "--target-dir="+filepath.Join(j.Work, "target"), "--tmpdir="+j.Work,
+		"--skip-ssl-verify-server-cert", "--user="+l.User, "--extra-lsndir="+j.Work, "--target-dir="+filepath.Join(j.Work, "target"), "--tmpdir="+j.Work,
 		"--log-copy-interval=100", openFiles())
 	if j.Since > 0 {
 		cmd.Args = append(cmd.Args, fmt.Sprint("--incremental-lsn=", j.Since))
@@ -146,7 +148,7 @@ func (j Job) runAs(ctx context.Context, l login, w io.Writer, locked func()) err
 	if len(j.Exclude) > 0 {
 		cmd.Args = append(cmd.Args, exclude(j.Exclude))
 	}
-	cmd.Stdout, cmd.Env = w, append(cmd.Env, "MYSQL_PWD="+l.password)
+	cmd.Stdout, cmd.Env = w, append(cmd.Env, "MYSQL_PWD="+l.Password)
 	renames := &watcher{text: ".ren\n"} // mariadb-backup logs such a file for each renamed table
 	cmd.Stderr = io.MultiWriter(cmd.Stderr, renames)
 	started := time.Now()

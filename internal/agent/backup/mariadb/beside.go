@@ -40,7 +40,7 @@ func (t *Transfer) Count(ctx context.Context, l *Load) (*Rows, error) {
 		if err != nil {
 			return nil, err
 		}
-		rows.Live += r.number("n")
+		rows.Live += r.Int("n")
 	}
 	return &rows, nil
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // checkServer returns an error if the live server's settings would alter or reject a table or stored function of the
@@ -24,7 +26,7 @@ func (t *Transfer) checkServer(ctx context.Context, from *Conn, l *Load) error {
 		return nil
 	}
 	function, err := from.row(ctx, `SELECT routine_name name FROM information_schema.routines WHERE routine_type='FUNCTION' AND is_deterministic='NO'
-		AND sql_data_access IN ('CONTAINS SQL', 'MODIFIES SQL DATA') AND BINARY routine_schema=`+literal(l.Database))
+		AND sql_data_access IN ('CONTAINS SQL', 'MODIFIES SQL DATA') AND BINARY routine_schema=`+sqlconn.QuoteString(l.Database))
 	if function != nil {
 		return fmt.Errorf("this server would refuse function %q, which is not DETERMINISTIC: set log_bin_trust_function_creators=1 on it and on its replicas",
 			l.Database+"."+function["name"])
@@ -47,7 +49,7 @@ func (l *Load) checkRoom(ctx context.Context, from, c *Conn) error {
 		}
 		total, largest = total+size, max(largest, size)
 	}
-	if largest > r.number("cache") {
+	if largest > r.Int("cache") {
 		return fmt.Errorf("a table of %q is logged in one transaction: raise max_binlog_cache_size and max_binlog_stmt_cache_size to %d", l.Database, largest)
 	}
 	var fs unix.Statfs_t
@@ -71,5 +73,5 @@ func (c *Conn) logged(ctx context.Context, t Table) (int64, error) {
 		lengths = append(lengths, "IFNULL(LENGTH("+col.name+"),0)+8")
 	}
 	r, err := c.row(ctx, "SELECT SUM("+strings.Join(lengths, "+")+") bytes FROM "+source)
-	return r.number("bytes"), err
+	return r.Int("bytes"), err
 }

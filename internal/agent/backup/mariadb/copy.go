@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
 	"github.com/drover-lvs/drover/internal/agent/tabledef"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // batch is the approximate size of one INSERT, in bytes. Small transactions keep the replication lag low.
@@ -35,7 +36,7 @@ func insertInto(t Table, columns []column) (insert, names string) {
 		all = append(all, c.name)
 	}
 	names = strings.Join(all, ",")
-	insert = "INSERT INTO " + quote(t.Name) + " (" + names + ") "
+	insert = "INSERT INTO " + sqlconn.QuoteName(t.Name) + " (" + names + ") "
 	if t.Type == "SYSTEM VERSIONED" {
 		insert = "SET STATEMENT system_versioning_insert_history=1 FOR " + insert
 	}
@@ -58,8 +59,8 @@ func copyRows(ctx context.Context, from, to *Conn, t Table, count tool.Counter) 
 		reads = append(reads, c.read)
 	}
 	insert, _ := insertInto(t, columns)
-	c := copier{to: to, insert: insert + "VALUES ", columns: columns, packet: int(limit.number("packet")), count: count}
-	err = from.each(ctx, "SELECT "+strings.Join(reads, ",")+" FROM "+source, func(_ []string, values []sql.RawBytes) error {
+	c := copier{to: to, insert: insert + "VALUES ", columns: columns, packet: int(limit.Int("packet")), count: count}
+	err = from.conn.EachRaw(ctx, "SELECT "+strings.Join(reads, ",")+" FROM "+source, func(_ []string, values []sql.RawBytes) error {
 		return c.add(ctx, values)
 	})
 	if err != nil {
@@ -100,7 +101,7 @@ func (c *copier) sendAhead(ctx context.Context, column int, value []byte) (strin
 	}
 	variable, start := fmt.Sprint("@value", column), "_binary''"
 	for piece := range slices.Chunk(value, c.packet/3) { // escapes can double it
-		if err := c.to.exec(ctx, "SET "+variable+"=CONCAT("+start+", _binary"+literal(string(piece))+")"); err != nil {
+		if err := c.to.exec(ctx, "SET "+variable+"=CONCAT("+start+", _binary"+sqlconn.QuoteString(string(piece))+")"); err != nil {
 			return "", err
 		}
 		start = variable
@@ -124,11 +125,11 @@ func (c column) constant(value sql.RawBytes) string {
 	case value == nil:
 		return "NULL"
 	case c.form == asBytes:
-		return "_binary" + literal(string(value))
+		return "_binary" + sqlconn.QuoteString(string(value))
 	case c.form == asNumber:
 		return string(value)
 	case c.form == asJSON:
-		return cmp.Or(tabledef.JSON(string(value)), literal(string(value)))
+		return cmp.Or(tabledef.JSON(string(value)), sqlconn.QuoteString(string(value)))
 	}
-	return literal(string(value))
+	return sqlconn.QuoteString(string(value))
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -75,7 +76,7 @@ func exclude(files []string) string {
 func damaged(err error) bool {
 	// Errors of the engines, then: file not found, engine's error, bad .frm, bad index, crashed (twice), index corrupt, tablespace
 	// missing, tablespace discarded, table corrupt, not in the engine.
-	return isError(err, 29, 126, 127, 130, 144, 145, 1017, 1030, 1033, 1034, 1194, 1195, 1712, 1812, 1814, 1877, 1932)
+	return sqlconn.IsError(err, 29, 126, 127, 130, 144, 145, 1017, 1030, 1033, 1034, 1194, 1195, 1712, 1812, 1814, 1877, 1932)
 }
 
 // Forget drops the remains of the tables that a backup excluded as damaged. InnoDB would refuse their names otherwise.
@@ -152,7 +153,7 @@ func copyFile(from, to string, durable bool) error {
 func (l *Load) replaceDamaged(ctx context.Context, c *Conn) (before, after []statement, err error) {
 	for _, t := range l.Damaged {
 		keys, err := c.rows(ctx, "SELECT SUBSTRING(id, LOCATE('/', id)+1) name FROM "+c.sql.damagedKeys+" WHERE BINARY for_name="+
-			literal(t.file))
+			sqlconn.QuoteString(t.file))
 		if err != nil {
 			return nil, nil, err
 		}

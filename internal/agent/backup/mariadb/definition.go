@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
-	"github.com/go-sql-driver/mysql"
-
 	"github.com/drover-lvs/drover/internal/agent/tabledef"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // definition returns the statement that creates t in the current database, without the leading CREATE. It removes each
@@ -20,23 +18,17 @@ func (l *Load) definition(ctx context.Context, from *Conn, t Table) (string, err
 	if err != nil {
 		return "", err
 	}
-	columns, err := from.rows(ctx, tabledef.Columns+" WHERE table_schema="+literal(t.Database)+" AND table_name="+literal(t.Name))
+	columns, err := from.rows(ctx, tabledef.Columns+" WHERE table_schema="+sqlconn.QuoteString(t.Database)+" AND table_name="+sqlconn.QuoteString(t.Name))
 	if err != nil {
 		return "", err
 	}
-	exact := tabledef.Table{Database: t.Database, Name: t.Name, Query: func(ctx context.Context, query string) (all []map[string]string, err error) {
-		rows, err := from.rows(ctx, query)
-		for _, r := range rows {
-			all = append(all, r)
-		}
-		return all, err
-	}}
+	exact := tabledef.Table{Database: t.Database, Name: t.Name, Query: from.rows}
 	create := tabledef.Fillable(shown["create table"])
 	for _, r := range columns {
 		if value := r["value"]; strings.Contains(value, "nextval(`") {
-			local := strings.ReplaceAll(value, "nextval("+quote(t.Database)+".", "nextval(")
+			local := strings.ReplaceAll(value, "nextval("+sqlconn.QuoteName(t.Database)+".", "nextval(")
 			create = strings.Replace(strings.Replace(create, " DEFAULT "+value, "", 1), " DEFAULT "+local, "", 1)
-			l.defaults = append(l.defaults, plain("ALTER TABLE %s ALTER %s SET DEFAULT %s", quote(t.Name), quote(r["name"]), local))
+			l.defaults = append(l.defaults, plain("ALTER TABLE %s ALTER %s SET DEFAULT %s", sqlconn.QuoteName(t.Name), sqlconn.QuoteName(r["name"]), local))
 		} else if create, err = exact.Correct(ctx, r, create); err != nil {
 			return "", fmt.Errorf("read the definition of column %q: %w", r["name"], err)
 		}
@@ -49,7 +41,7 @@ func (l *Load) definition(ctx context.Context, from *Conn, t Table) (string, err
 func (l *Load) create(ctx context.Context, c *Conn, i int) error {
 	const keyTooLong, rowTooLarge, indexTooLarge = 1071, 1118, 1709
 	err := c.exec(ctx, c.sql.lenient+"CREATE "+l.creates[i])
-	if e, ok := errors.AsType[*mysql.MySQLError](err); !ok || !slices.Contains([]uint16{keyTooLong, rowTooLarge, indexTooLarge}, e.Number) {
+	if !sqlconn.IsError(err, keyTooLong, rowTooLarge, indexTooLarge) {
 		return err
 	}
 	const engine = "\n) ENGINE=InnoDB"
@@ -57,7 +49,7 @@ func (l *Load) create(ctx context.Context, c *Conn, i int) error {
 	return c.exec(ctx, c.sql.lenient+"CREATE "+l.creates[i])
 }
 
-func (c *Conn) showCreate(ctx context.Context, t Table) (row, error) {
+func (c *Conn) showCreate(ctx context.Context, t Table) (sqlconn.Row, error) {
 	if !c.sql.rawResults {
 		return c.row(ctx, "SHOW CREATE TABLE "+t.quoted())
 	}

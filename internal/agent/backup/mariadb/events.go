@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -28,7 +29,7 @@ type schedule struct {
 
 func (c *Conn) schedule(ctx context.Context) (s schedule, err error) {
 	r, err := c.row(ctx, "SELECT value FROM drover.notes WHERE name='events'")
-	if err != nil && !refused(err) { // only a site that drover mariadb manages has the table
+	if err != nil && !sqlconn.IsServerError(err) { // only a site that drover mariadb manages has the table
 		return s, err
 	}
 	_ = json.Unmarshal([]byte(r["value"]), &s) // a missing or damaged note lists nothing
@@ -37,7 +38,7 @@ func (c *Conn) schedule(ctx context.Context) (s schedule, err error) {
 
 // eventStatus returns the status of a database's events by name.
 func (c *Conn) eventStatus(ctx context.Context, database string) (map[string]string, error) {
-	rows, err := c.rows(ctx, "SELECT event_name name, status FROM information_schema.events WHERE BINARY event_schema="+literal(database))
+	rows, err := c.rows(ctx, "SELECT event_name name, status FROM information_schema.events WHERE BINARY event_schema="+sqlconn.QuoteString(database))
 	all := map[string]string{}
 	for _, r := range rows {
 		all[r["name"]] = r["status"]
@@ -68,7 +69,7 @@ func (l *Load) unparkEvents(ctx context.Context, from, live *Conn) error {
 			continue
 		}
 		clause := "ENABLE"
-		switch name := quote(l.Database, o.name); {
+		switch name := sqlconn.QuoteName(l.Database, o.name); {
 		case slices.Contains(noted.Enabled, name):
 		case slices.Contains(noted.Disabled, name), now[o.name] == eventDisabled:
 			clause = "DISABLE"

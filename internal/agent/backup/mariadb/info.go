@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // Info describes a running server.
@@ -48,7 +49,7 @@ type Layout struct {
 }
 
 // sources lists the servers that this one follows, with MariaDB's names for the columns.
-func (c *Conn) sources(ctx context.Context) ([]row, error) {
+func (c *Conn) sources(ctx context.Context) ([]sqlconn.Row, error) {
 	all, err := c.rows(ctx, c.sql.sources)
 	for _, r := range all {
 		for mysql, name := range map[string]string{
@@ -76,14 +77,14 @@ func (c *Conn) Info(ctx context.Context) (Info, error) {
 	}
 	source := append(sources, nil)[0]
 	i := Info{
-		Version: v["version"], Flavor: c.version.Flavor, ServerID: uint32(v.number("id")), Data: filepath.Clean(v["data"]), Replicas: int(v.number("replicas")),
-		Layout:  Layout{v.number("page"), v["files"], v.number("spaces"), v.number("lower")},
+		Version: v["version"], Flavor: c.version.Flavor, ServerID: uint32(v.Int("id")), Data: filepath.Clean(v["data"]), Replicas: int(v.Int("replicas")),
+		Layout:  Layout{v.Int("page"), v["files"], v.Int("spaces"), v.Int("lower")},
 		Replica: source != nil, Following: source["slave_io_running"] == "Yes" && source["slave_sql_running"] == "Yes",
-		Lag: time.Duration(source.number("seconds_behind_master")) * time.Second, PrimaryID: uint32(source.number("master_server_id")),
+		Lag: time.Duration(source.Int("seconds_behind_master")) * time.Second, PrimaryID: uint32(source.Int("master_server_id")),
 	}
 	if v["managed"] == "1" {
 		state, _ := c.row(ctx, "SELECT epoch FROM drover.state") // a clone may be replacing the table
-		i.Closed, i.Epoch = !i.Replica && v["closed"] == "1", state.number("epoch")
+		i.Closed, i.Epoch = !i.Replica && v["closed"] == "1", state.Int("epoch")
 		listed, _ := c.row(ctx, `SELECT 1 FROM drover.notes WHERE name='verified'
 			AND JSON_CONTAINS(JSON_EXTRACT(CONVERT(value USING utf8mb4), '$.differing.*.id'), CONCAT(@@server_id))`) // the table may not exist
 		i.Differs = i.Replica && listed != nil
@@ -129,7 +130,7 @@ type Log struct {
 func (c *Conn) Logs(ctx context.Context) (all []Log, err error) {
 	rows, err := c.rows(ctx, "SHOW BINARY LOGS")
 	for _, r := range rows {
-		all = append(all, Log{r["log_name"], r.number("file_size")})
+		all = append(all, Log{r["log_name"], r.Int("file_size")})
 	}
 	return all, err
 }

@@ -5,15 +5,17 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A foreignKey leads from a child table to its parent.
 type foreignKey struct {
 	name          string
 	child, parent Table
-	columns, rest string // the definition before and after the parent's name
-	indexes       []row  // of the child
-	ifExists      string // of the dialect
+	columns, rest string        // the definition before and after the parent's name
+	indexes       []sqlconn.Row // of the child
+	ifExists      string        // of the dialect
 }
 
 func (c *Conn) foreignKeys(ctx context.Context) (all []foreignKey, err error) {
@@ -33,7 +35,7 @@ func (c *Conn) foreignKeys(ctx context.Context) (all []foreignKey, err error) {
 			}
 		}
 		indexes, err := c.rows(ctx, "SELECT index_name, column_name FROM information_schema.statistics WHERE seq_in_index=1 AND non_unique AND table_schema="+
-			literal(r["db"])+" AND table_name="+literal(r["child"]))
+			sqlconn.QuoteString(r["db"])+" AND table_name="+sqlconn.QuoteString(r["child"]))
 		if err != nil {
 			return nil, err
 		}
@@ -63,19 +65,19 @@ func (c *Conn) dropKeys(ctx context.Context, database string) error {
 // longer treats the index as automatically generated, and keeps it when the foreign key is added again.
 func (k foreignKey) keepIndexes() (all []statement) {
 	for _, r := range k.indexes {
-		if strings.HasPrefix(k.columns, quote(r["column_name"])) {
-			all = append(all, plain("ALTER TABLE %s%s RENAME INDEX %s TO %[3]s", k.ifExists, k.child.quoted(), quote(r["index_name"])))
+		if strings.HasPrefix(k.columns, sqlconn.QuoteName(r["column_name"])) {
+			all = append(all, plain("ALTER TABLE %s%s RENAME INDEX %s TO %[3]s", k.ifExists, k.child.quoted(), sqlconn.QuoteName(r["index_name"])))
 		}
 	}
 	return all
 }
 
 func (k foreignKey) drop() statement {
-	return plain("ALTER TABLE %s%s DROP FOREIGN KEY %s%s", k.ifExists, k.child.quoted(), k.ifExists, quote(k.name))
+	return plain("ALTER TABLE %s%s DROP FOREIGN KEY %s%s", k.ifExists, k.child.quoted(), k.ifExists, sqlconn.QuoteName(k.name))
 }
 
 func (k foreignKey) add() statement {
-	return plain("ALTER TABLE %s%s ADD CONSTRAINT %s FOREIGN KEY (%s) REFERENCES %s %s", k.ifExists, k.child.quoted(), quote(k.name), k.columns, k.parent.quoted(), k.rest)
+	return plain("ALTER TABLE %s%s ADD CONSTRAINT %s FOREIGN KEY (%s) REFERENCES %s %s", k.ifExists, k.child.quoted(), sqlconn.QuoteName(k.name), k.columns, k.parent.quoted(), k.rest)
 }
 
 // relink returns the statements that repair the foreign keys between renamed tables and other tables. A key follows its

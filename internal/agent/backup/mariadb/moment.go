@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A Moment describes the server at the instant that a backup captures: the time, the binary log position and the tables.
@@ -51,7 +52,7 @@ func (m *Moment) freeze(ctx context.Context, c *Conn, data string, excluded []st
 	if err != nil {
 		return err
 	}
-	m.Log, m.Offset, m.GTID = at["file"], at.number("position"), at["executed_gtid_set"]
+	m.Log, m.Offset, m.GTID = at["file"], at.Int("position"), at["executed_gtid_set"]
 	if m.Tables, err = c.storedTables(ctx); err != nil {
 		return err
 	}
@@ -115,7 +116,7 @@ func (t *Table) altered() {
 func noteTable(ctx context.Context, c *Conn, t *Table) error {
 	noted, err := c.measure(ctx, *t)
 	switch {
-	case refused(err):
+	case sqlconn.IsServerError(err):
 		t.Unnoted, t.Damaged = err.Error(), damaged(err)
 	case err != nil:
 		return err

@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // clone has the server copy its InnoDB data, and moves the copy to the new folder to. The server can't write to our private
@@ -40,7 +42,7 @@ func (j Job) clone(ctx context.Context, c *Conn, to string) error {
 		return fmt.Errorf("%w: name a folder that MySQL may write to as clone_folder", err)
 	}
 	copied := filepath.Join(holder, rand.Text()) // an account with the privilege FILE can't guess the path
-	if err := c.exec(ctx, "CLONE LOCAL DATA DIRECTORY="+literal(copied)); refused(err) {
+	if err := c.exec(ctx, "CLONE LOCAL DATA DIRECTORY="+sqlconn.QuoteString(copied)); sqlconn.IsServerError(err) {
 		return fmt.Errorf("clone into %s (see clone_folder): %w", parent, err)
 	} else if err != nil {
 		return err

@@ -67,7 +67,7 @@ func (k *cloning) finishCopy(ctx context.Context, p *Packed) error {
 	if err != nil {
 		return fmt.Errorf("read the clone's position: %w", err)
 	}
-	own := Moment{Time: k.cloned, Log: filepath.Base(at["binlog_file"]), Offset: at.number("binlog_position"), GTID: at["gtid_executed"]}
+	own := Moment{Time: k.cloned, Log: filepath.Base(at["binlog_file"]), Offset: at.Int("binlog_position"), GTID: at["gtid_executed"]}
 	if own.Tables, err = s.storedTables(ctx); err != nil {
 		return err
 	}

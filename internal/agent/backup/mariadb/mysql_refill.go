@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // planRefill leaves the tables' names unused until it holds their locks. MySQL can't create a table under LOCK TABLES, so each is
@@ -25,7 +27,7 @@ func (mysqlDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Tab
 		} else if err := r.add(ctx, c, l, i); err != nil {
 			return nil, err
 		}
-		l.Names, l.Close = append(l.Names, t.Name), append(l.Close, plain("DROP TABLE IF EXISTS %s", quote(t.Name)))
+		l.Names, l.Close = append(l.Names, t.Name), append(l.Close, plain("DROP TABLE IF EXISTS %s", sqlconn.QuoteName(t.Name)))
 	}
 	for _, k := range keys { // the rename links the tables that refer to the new name
 		if lock := k.child.quoted() + " WRITE"; l.covers(k.parent) && !l.covers(k.child) && !slices.Contains(innoDB.locks, lock) {
@@ -48,15 +50,15 @@ type round struct {
 // add adds the table l.Tables[i].
 func (r *round) add(ctx context.Context, c *Conn, l *Load, i int) error {
 	t := l.Tables[i]
-	staged, empty := Table{Database: l.New, Name: t.Name, Type: t.Type}, quote(fmt.Sprint(waiting, i))
+	staged, empty := Table{Database: l.New, Name: t.Name, Type: t.Type}, sqlconn.QuoteName(fmt.Sprint(waiting, i))
 	columns, source, err := c.columns(ctx, staged)
 	if err != nil {
 		return err
 	}
-	body := strings.TrimPrefix(l.creates[i], "TABLE "+quote(t.Name))
-	r.names, r.locks, r.renames = append(r.names, t.Name), append(r.locks, empty+" WRITE"), append(r.renames, empty+" TO "+quote(t.Name))
+	body := strings.TrimPrefix(l.creates[i], "TABLE "+sqlconn.QuoteName(t.Name))
+	r.names, r.locks, r.renames = append(r.names, t.Name), append(r.locks, empty+" WRITE"), append(r.renames, empty+" TO "+sqlconn.QuoteName(t.Name))
 	r.empties = append(r.empties, plain("DROP TABLE IF EXISTS %s", empty), exact("CREATE TABLE "+empty+body))
-	r.creates = append(r.creates, exact("CREATE TABLE IF NOT EXISTS "+quote(t.Name)+body))
+	r.creates = append(r.creates, exact("CREATE TABLE IF NOT EXISTS "+sqlconn.QuoteName(t.Name)+body))
 	if insert, names := insertInto(t, columns); t.stored() {
 		r.locks, r.inserts = append(r.locks, staged.quoted()+" READ"), append(r.inserts, exact(insert+"SELECT "+names+" FROM "+source))
 	}

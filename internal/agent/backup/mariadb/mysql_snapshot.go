@@ -9,7 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/gtid"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
@@ -68,7 +69,7 @@ func (c *Conn) lockAll(ctx context.Context) (bool, error) {
 				return true, nil
 			}
 		}
-		if err != nil && !isError(err, lockWaitTimeout, deadlock) {
+		if err != nil && !sqlconn.IsError(err, sqlconn.CodeLockWait, sqlconn.CodeDeadlock) {
 			return false, err
 		}
 		if err := sleep.For(ctx, time.Second); err != nil {
@@ -101,7 +102,7 @@ func (m *Moment) forgetAltered(ctx context.Context, c *Conn) error {
 	logs, err := c.logsFrom(ctx, m.Log)
 	offset := m.Offset
 	for i := 0; err == nil && i < len(logs); i, offset = i+1, 4 {
-		err = c.each(ctx, fmt.Sprint("SHOW BINLOG EVENTS IN ", literal(logs[i]), " FROM ", offset), func(columns []string, values []sql.RawBytes) error {
+		err = c.conn.EachRaw(ctx, fmt.Sprint("SHOW BINLOG EVENTS IN ", sqlconn.QuoteString(logs[i]), " FROM ", offset), func(columns []string, values []sql.RawBytes) error {
 			text := values[slices.Index(columns, "Info")]
 			if string(values[slices.Index(columns, "Event_type")]) != "Query" || !changesTables.Match(text) {
 				return nil
@@ -135,6 +136,6 @@ func (c *Conn) usableGTIDs(ctx context.Context, text string) (string, error) {
 	if r["mode"] != "ON" {
 		return "", err
 	}
-	set, err := flavor.ParseGTIDSet(text)
+	set, err := gtid.ParseSet(text)
 	return set.String(), err
 }

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
@@ -34,7 +35,7 @@ func (d mysqlDialect) runSwitch(ctx context.Context, t *Transfer, l *Load, s scr
 }
 
 func (d mysqlDialect) runDetached(ctx context.Context, c *Conn, folder string, l *Load, s script) error {
-	all := slices.Concat([]string{c.sql.session, "DO GET_LOCK('drover_restore', 120)"}, l.settings(c), []string{"USE " + quote(l.Database)})
+	all := slices.Concat([]string{c.sql.session, "DO GET_LOCK('drover_restore', 120)"}, l.settings(c), []string{"USE " + sqlconn.QuoteName(l.Database)})
 	var statements []statement
 	for _, stage := range s.stages {
 		statements = append(statements, stage.do...)
@@ -100,8 +101,8 @@ func (c *Conn) tryAll(ctx context.Context, statements []statement) (problem stri
 	var problems []string
 	for _, s := range statements {
 		switch err := c.exec(ctx, s.set(), string(s.Text)); {
-		case strings.HasPrefix(string(s.Text), "ALTER TABLE ") && isError(err, cantDrop, noSuchTable): // MySQL has no IF EXISTS here
-		case refused(err):
+		case strings.HasPrefix(string(s.Text), "ALTER TABLE ") && sqlconn.IsError(err, sqlconn.CodeCantDrop, sqlconn.CodeNoTable): // MySQL has no IF EXISTS here
+		case sqlconn.IsServerError(err):
 			problems = append(problems, err.Error())
 		case err != nil:
 			return "", err

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A statement is SQL text with the session settings to run it in. For a trigger, routine, view or event, those are the SQL
@@ -38,14 +39,16 @@ type object struct {
 	reads      string // of a view: its definition, in which each table is named with its database
 }
 
-func (o object) drop() statement { return plain("DROP %s IF EXISTS %s", o.kind, quote(o.name)) }
+func (o object) drop() statement {
+	return plain("DROP %s IF EXISTS %s", o.kind, sqlconn.QuoteName(o.name))
+}
 
 // objects lists the triggers, routines, views and events of a database, in an order in which they can be created. If
 // table is set, it lists only that table's triggers.
 func (c *Conn) objects(ctx context.Context, database, table string) (all []object, err error) {
-	db := literal(database)
+	db := sqlconn.QuoteString(database)
 	triggers := "SELECT 'TRIGGER' kind, trigger_name name, event_object_table FROM information_schema.triggers WHERE event_object_schema=" + db
-	queries := []string{triggers + " AND event_object_table=" + literal(table) + " ORDER BY action_order"}
+	queries := []string{triggers + " AND event_object_table=" + sqlconn.QuoteString(table) + " ORDER BY action_order"}
 	if table == "" {
 		queries = []string{
 			triggers + " ORDER BY action_order",
@@ -85,7 +88,7 @@ func (c *Conn) localViews(ctx context.Context, database string, all []object) er
 		if o.kind != "VIEW" {
 			continue
 		}
-		err := c.exec(ctx, "USE "+quote(database))
+		err := c.exec(ctx, "USE "+sqlconn.QuoteName(database))
 		if err == nil {
 			all[i], err = c.object(ctx, database, o.kind, o.name)
 		}
@@ -98,16 +101,16 @@ func (c *Conn) localViews(ctx context.Context, database string, all []object) er
 }
 
 func (c *Conn) object(ctx context.Context, database, kind, name string) (object, error) {
-	r, err := c.row(ctx, "SHOW CREATE "+kind+" "+quote(database, name))
+	r, err := c.row(ctx, "SHOW CREATE "+kind+" "+sqlconn.QuoteName(database, name))
 	if kind == "TRIGGER" && damaged(err) { // SHOW has to open the table
-		r, err = c.row(ctx, "SELECT sql_mode, collation_connection, CONCAT_WS(' ', "+literal("CREATE TRIGGER "+quote(name))+
+		r, err = c.row(ctx, "SELECT sql_mode, collation_connection, CONCAT_WS(' ', "+sqlconn.QuoteString("CREATE TRIGGER "+sqlconn.QuoteName(name))+
 			", action_timing, event_manipulation, CONCAT('ON `', REPLACE(event_object_table, '`', '``'), '` FOR EACH ROW'), action_statement) "+
-			"`create trigger` FROM information_schema.triggers WHERE trigger_schema="+literal(database)+" AND trigger_name="+literal(name))
+			"`create trigger` FROM information_schema.triggers WHERE trigger_schema="+sqlconn.QuoteString(database)+" AND trigger_name="+sqlconn.QuoteString(name))
 	}
 	text := r["create "+strings.ToLower(kind)] + r["sql original statement"]
-	settings := "sql_mode=" + literal(r["sql_mode"]) + ", collation_connection=" + literal(r["collation_connection"])
+	settings := "sql_mode=" + sqlconn.QuoteString(r["sql_mode"]) + ", collation_connection=" + sqlconn.QuoteString(r["collation_connection"])
 	if zone := r["time_zone"]; zone != "" {
-		settings += ", time_zone=" + literal(zone)
+		settings += ", time_zone=" + sqlconn.QuoteString(zone)
 	}
 	return object{kind: kind, name: name, create: statement{settings, archive.Text(text)}}, err
 }
@@ -122,7 +125,7 @@ func viewsInOrder(database string, all []object) (sorted []object) {
 		}
 		placed[o] = true
 		for _, other := range all {
-			if o.kind == "VIEW" && other.kind == "VIEW" && strings.Contains(o.reads, quote(database, other.name)) {
+			if o.kind == "VIEW" && other.kind == "VIEW" && strings.Contains(o.reads, sqlconn.QuoteName(database, other.name)) {
 				place(other)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // LockRestores takes the server's restore lock, which lasts as long as this session. It waits up to 120 seconds for the
@@ -54,14 +55,14 @@ func Recover(ctx context.Context, a Account, journal string) error {
 // recover completes or undoes one switch. problem has the errors of l.After or l.Undo.
 func (l *Load) recover(ctx context.Context, c *Conn) (undone bool, problem string, err error) {
 	count := func(database, name string) string {
-		return "(SELECT COUNT(*) FROM information_schema.tables WHERE table_schema=" + literal(database) + " AND table_name" + name + ")"
+		return "(SELECT COUNT(*) FROM information_schema.tables WHERE table_schema=" + sqlconn.QuoteString(database) + " AND table_name" + name + ")"
 	}
 	unrenamed := count(l.New, " IS NOT NULL")
 	if len(l.Fill) > 0 {
-		unrenamed = count(l.New, "="+literal(waiting))
+		unrenamed = count(l.New, "="+sqlconn.QuoteString(waiting))
 	}
-	r, err := c.row(ctx, "SELECT "+unrenamed+" unrenamed, "+count(l.New, "="+literal(filling))+" unfilled, "+
-		count(l.Old, "<>"+literal(definitions))+" kept FROM information_schema.schemata WHERE schema_name="+literal(l.New))
+	r, err := c.row(ctx, "SELECT "+unrenamed+" unrenamed, "+count(l.New, "="+sqlconn.QuoteString(filling))+" unfilled, "+
+		count(l.Old, "<>"+sqlconn.QuoteString(definitions))+" kept FROM information_schema.schemata WHERE schema_name="+sqlconn.QuoteString(l.New))
 	if r == nil { // the switch came to its end
 		return false, "", err
 	}
@@ -72,27 +73,27 @@ func (l *Load) recover(ctx context.Context, c *Conn) (undone bool, problem strin
 		return false, "", err
 	}
 	s := script{after: l.After}
-	if undone = r.number("unrenamed") > 0; undone {
+	if undone = r.Int("unrenamed") > 0; undone {
 		s.after = l.Undo
-	} else if r.number("unfilled") > 0 {
+	} else if r.Int("unfilled") > 0 {
 		if err := l.reclose(ctx, c); err != nil {
 			return false, "", err
 		}
 		s.stages = l.fill()
 	}
 	if len(s.after) > 0 {
-		if err = c.exec(ctx, "CREATE DATABASE IF NOT EXISTS "+quote(l.Database), "USE "+quote(l.Database)); err == nil {
+		if err = c.exec(ctx, "CREATE DATABASE IF NOT EXISTS "+sqlconn.QuoteName(l.Database), "USE "+sqlconn.QuoteName(l.Database)); err == nil {
 			problem, err = c.dialect.run(ctx, c, s)
 		}
 	}
 	if err != nil && s.stages != nil {
 		err = fmt.Errorf("the tables of %q stay closed until the next backup or restore can fill them; the old ones are in %s: %w", l.Database, l.Old, err)
 	}
-	if err == nil && undone && r.number("kept") == 0 {
-		err = c.exec(ctx, "DROP DATABASE IF EXISTS "+quote(l.Old))
+	if err == nil && undone && r.Int("kept") == 0 {
+		err = c.exec(ctx, "DROP DATABASE IF EXISTS "+sqlconn.QuoteName(l.Old))
 	}
 	if err != nil {
 		return false, "", err
 	}
-	return undone, problem, c.exec(ctx, "DROP DATABASE "+quote(l.New))
+	return undone, problem, c.exec(ctx, "DROP DATABASE "+sqlconn.QuoteName(l.New))
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/wire"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // The two names of a marker table in the staging database, for a restore that refills the live tables instead of renaming
@@ -44,7 +45,7 @@ func (mariaDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Tab
 	var locks []string
 	var creates, inserts, late []statement
 	for i, t := range l.Tables {
-		staged, stand := Table{Database: l.New, Name: t.Name, Type: t.Type}, quote(l.New, fmt.Sprint(waiting, i))
+		staged, stand := Table{Database: l.New, Name: t.Name, Type: t.Type}, sqlconn.QuoteName(l.New, fmt.Sprint(waiting, i))
 		columns, source, err := c.columns(ctx, staged)
 		if err != nil {
 			return nil, err
@@ -53,7 +54,7 @@ func (mariaDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Tab
 			return nil, err
 		}
 		renames, locks = append(renames, stand+" TO "+t.quoted()), append(locks, t.quoted()+" WRITE")
-		l.Names, l.Close = append(l.Names, t.Name), append(l.Close, c.placeholder(quote(t.Name)))
+		l.Names, l.Close = append(l.Names, t.Name), append(l.Close, c.placeholder(sqlconn.QuoteName(t.Name)))
 		create, own := withoutOwnKeys(t, l.creates[i])
 		creates, late = append(creates, exact(c.sql.lenient+"CREATE OR REPLACE "+create)), append(late, own...)
 		if insert, names := insertInto(t, columns); t.stored() {
@@ -76,14 +77,14 @@ func (mariaDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Tab
 func (l *Load) beginFill(live []Table, objects []object) []statement {
 	all := []statement{logging(true), plain("SET lock_wait_timeout=3600")}
 	if l.Replaced { // so that dropping it later does not stop a replica
-		all = append(all, plain("CREATE DATABASE IF NOT EXISTS %s", quote(l.Old)))
+		all = append(all, plain("CREATE DATABASE IF NOT EXISTS %s", sqlconn.QuoteName(l.Old)))
 	}
 	for _, o := range objects {
 		all = append(all, o.drop())
 	}
 	for _, t := range live {
 		if !slices.Contains(l.Names, t.Name) {
-			all = append(all, plain("DROP TABLE IF EXISTS %s", quote(t.Name)))
+			all = append(all, plain("DROP TABLE IF EXISTS %s", sqlconn.QuoteName(t.Name)))
 		}
 	}
 	return all
@@ -92,9 +93,9 @@ func (l *Load) beginFill(live []Table, objects []object) []statement {
 // withoutOwnKeys removes a table's self-referencing foreign keys from its definition (create), and returns statements that
 // add them back. With such a key an INSERT opens the table twice, but LOCK TABLES has locked it only once.
 func withoutOwnKeys(t Table, create string) (rest string, add []statement) {
-	key := regexp.MustCompile(",\n  (CONSTRAINT `.*` FOREIGN KEY \\(.*\\) REFERENCES " + regexp.QuoteMeta(quote(t.Name)) + " \\(.*\\)[A-Z ]*)")
+	key := regexp.MustCompile(",\n  (CONSTRAINT `.*` FOREIGN KEY \\(.*\\) REFERENCES " + regexp.QuoteMeta(sqlconn.QuoteName(t.Name)) + " \\(.*\\)[A-Z ]*)")
 	for _, match := range key.FindAllStringSubmatch(create, -1) {
-		add = append(add, exact("ALTER TABLE "+quote(t.Name)+" ADD "+match[1]))
+		add = append(add, exact("ALTER TABLE "+sqlconn.QuoteName(t.Name)+" ADD "+match[1]))
 	}
 	return key.ReplaceAllString(create, ""), add
 }
@@ -111,7 +112,7 @@ func (l *Load) filled() []statement {
 		}
 	}
 	return slices.Concat([]statement{logging(true)}, locked, []statement{
-		plain("UNLOCK TABLES"), logging(false), plain("DROP TABLE IF EXISTS %s", quote(l.New, filling)), logging(true),
+		plain("UNLOCK TABLES"), logging(false), plain("DROP TABLE IF EXISTS %s", sqlconn.QuoteName(l.New, filling)), logging(true),
 	}, l.defaults, unlocked)
 }
 
@@ -135,7 +136,7 @@ func (l *Load) reclose(ctx context.Context, c *Conn) error {
 		if err != nil {
 			return err
 		}
-		if len(columns) > 0 && columns[0].name != quote(placeholderColumn) {
+		if len(columns) > 0 && columns[0].name != sqlconn.QuoteName(placeholderColumn) {
 			triggers, err := c.objects(ctx, l.Database, name)
 			if err != nil {
 				return err
@@ -143,11 +144,11 @@ func (l *Load) reclose(ctx context.Context, c *Conn) error {
 			for _, o := range triggers {
 				steps = append(steps, o.drop())
 			}
-			steps = append(steps, logging(true), plain("CREATE DATABASE IF NOT EXISTS %s", quote(aside)), logging(false),
-				plain("RENAME TABLE %s TO %s", t.quoted(), quote(aside, name)))
+			steps = append(steps, logging(true), plain("CREATE DATABASE IF NOT EXISTS %s", sqlconn.QuoteName(aside)), logging(false),
+				plain("RENAME TABLE %s TO %s", t.quoted(), sqlconn.QuoteName(aside, name)))
 		}
 	}
-	if err := c.exec(ctx, "USE "+quote(l.Database)); err != nil {
+	if err := c.exec(ctx, "USE "+sqlconn.QuoteName(l.Database)); err != nil {
 		return err
 	}
 	if _, err := c.dialect.run(ctx, c, script{stages: []stage{{do: slices.Concat(steps, []statement{logging(false)}, l.Close)}}}); err != nil {

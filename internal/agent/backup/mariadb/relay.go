@@ -8,6 +8,8 @@ import (
 	"net"
 	"os"
 	"sync"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // unlock is the COM_QUERY with which mariadb-backup lets the site commit again.
@@ -15,7 +17,7 @@ const unlock = "\x03BACKUP STAGE END"
 
 // relay proxies mariadb-backup's connections to the server, and calls locked just before it forwards the unlock query.
 // At that point the backup is complete and commits are still blocked. mariadb-backup has no hook for that moment.
-func relay(ctx context.Context, listen string, server login, locked func()) (stop func(), err error) {
+func relay(ctx context.Context, listen string, server sqlconn.Login, locked func()) (stop func(), err error) {
 	l, err := net.Listen("unix", listen)
 	if err != nil {
 		return nil, err
@@ -39,9 +41,9 @@ func relay(ctx context.Context, listen string, server login, locked func()) (sto
 }
 
 // relayOne proxies one connection. It reports no errors: mariadb-backup does, when its connection closes.
-func relayOne(ctx context.Context, client net.Conn, to login, locked func()) {
+func relayOne(ctx context.Context, client net.Conn, to sqlconn.Login, locked func()) {
 	defer client.Close()
-	server, err := net.Dial(to.network, to.address)
+	server, err := net.Dial(to.Network, to.Address)
 	if err != nil {
 		return
 	}

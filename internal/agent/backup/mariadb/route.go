@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A Route is the way in which restored tables reach the binary logs, and with them the replicas.
@@ -42,8 +44,8 @@ func (t *Transfer) route(ctx context.Context, l *Load) (Route, error) {
 	if err != nil {
 		return Renamed, fmt.Errorf("list the replicas: %w", err)
 	}
-	unknown := slices.ContainsFunc(connected, func(r row) bool { return !slices.Contains(t.Replicas.Plain, uint32(r.number("server_id"))) })
-	away := r.number("signs") > 0 && len(connected) == 0 && len(t.Replicas.Plain) == 0
+	unknown := slices.ContainsFunc(connected, func(r sqlconn.Row) bool { return !slices.Contains(t.Replicas.Plain, uint32(r.Int("server_id"))) })
+	away := r.Int("signs") > 0 && len(connected) == 0 && len(t.Replicas.Plain) == 0
 	switch {
 	case !filter.Logs(l.Database):
 		return Unlogged, nil

@@ -17,6 +17,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
 	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A Scratch is a throw-away server on a prepared backup. It has no network, does not replicate, runs no events, and ends with this
@@ -64,7 +65,7 @@ func StartScratch(ctx context.Context, v flavor.Version, data, work string, l La
 		case <-s.ended:
 			err = errors.Join(s.err, ctx.Err())
 		case <-time.After(20 * time.Millisecond):
-			if !refused(err) {
+			if !sqlconn.IsServerError(err) {
 				continue
 			}
 		}
@@ -146,7 +147,7 @@ func (s *Scratch) Shutdown(ctx context.Context) error {
 	if err := s.exec(ctx, s.launch.leave...); err != nil {
 		return err
 	}
-	if err := s.exec(ctx, "SHUTDOWN"); refused(err) {
+	if err := s.exec(ctx, "SHUTDOWN"); sqlconn.IsServerError(err) {
 		return err
 	}
 	s.Conn.Close()

@@ -6,18 +6,15 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
-	"database/sql/driver"
 	"errors"
 	"fmt"
-	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"github.com/go-sql-driver/mysql"
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
@@ -39,8 +36,7 @@ var ErrDown = errors.New("not running")
 type Conn struct {
 	spareEngine string // see chooseEngine
 
-	db   *sql.DB
-	conn *sql.Conn
+	conn *sqlconn.Conn
 
 	socket, user, password string
 
@@ -73,9 +69,9 @@ func (a Account) Connect(ctx context.Context) (*Conn, error) {
 	switch {
 	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ECONNREFUSED):
 		return nil, fmt.Errorf("%s is %w at %s", a.Name(), ErrDown, a.Socket)
-	case isError(err, tooManyConnections):
+	case sqlconn.IsError(err, sqlconn.CodeTooManyConnections):
 		return nil, fmt.Errorf("log in to %s: %w: close some, or raise max_connections", a.Name(), err)
-	case refused(err):
+	case sqlconn.IsServerError(err):
 		return nil, fmt.Errorf("log in to %s: %w: check user and password_file", a.Name(), err)
 	case err != nil:
 		return nil, fmt.Errorf("log in to %s at %s: %w", a.Name(), a.Socket, err)
@@ -84,27 +80,17 @@ func (a Account) Connect(ctx context.Context) (*Conn, error) {
 }
 
 func connect(ctx context.Context, socket, user, password string) (*Conn, error) {
-	return login{"unix", socket, user, password}.connect(ctx)
+	return dial(ctx, sqlconn.Login{Network: "unix", Address: socket, User: user, Password: password})
 }
 
-func (l login) connect(ctx context.Context) (*Conn, error) {
+func dial(ctx context.Context, l sqlconn.Login) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	config := mysql.NewConfig()
-	config.Net, config.Addr, config.User, config.Passwd = l.network, l.address, l.user, l.password
-	if l.network == "tcp" {
-		config.TLSConfig = "preferred"
-	}
-	config.Logger, config.MaxAllowedPacket = &mysql.NopLogger{}, 0 // 0 asks the server
-	connector, err := mysql.NewConnector(config)
+	conn, err := sqlconn.Dial(ctx, l, sqlconn.Options{ServerPacketLimit: true})
 	if err != nil {
 		return nil, err
 	}
-	c := &Conn{db: sql.OpenDB(connector), socket: l.address, user: l.user, password: l.password}
-	if c.conn, err = c.db.Conn(ctx); err != nil {
-		c.db.Close()
-		return nil, err
-	}
+	c := &Conn{conn: conn, socket: l.Address, user: l.User, password: l.Password}
 	if err := c.greet(ctx); err != nil {
 		c.Close()
 		return nil, err
@@ -127,80 +113,21 @@ func (c *Conn) greet(ctx context.Context) error {
 }
 
 // Close ends the session.
-func (c *Conn) Close() error { return errors.Join(c.conn.Close(), c.db.Close()) }
-
-// Lost reports whether err means that the connection to the server is gone.
-func Lost(err error) bool {
-	return errors.Is(err, driver.ErrBadConn) || errors.Is(err, mysql.ErrInvalidConn)
-}
-
-// refused reports whether err is an error response from the server, as opposed to a failure of the connection.
-func refused(err error) bool {
-	_, is := errors.AsType[*mysql.MySQLError](err)
-	return is
-}
-
-// The numbers of the server's errors, in both dialects.
-const (
-	tooManyConnections = 1040
-	cantDrop           = 1091
-	noSuchTable        = 1146
-	lockWaitTimeout    = 1205
-	deadlock           = 1213
-)
-
-// isError reports whether err is an error response with one of the numbers.
-func isError(err error, numbers ...uint16) bool {
-	e, is := errors.AsType[*mysql.MySQLError](err)
-	return is && slices.Contains(numbers, e.Number)
-}
+func (c *Conn) Close() error { return c.conn.Close() }
 
 func (c *Conn) exec(ctx context.Context, statements ...string) error {
 	for _, s := range statements {
-		if _, err := c.conn.ExecContext(ctx, s); err != nil {
+		if err := c.conn.Exec(ctx, s); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// each runs a query and calls the callback use for each row. An SQL NULL is passed as nil.
-func (c *Conn) each(ctx context.Context, query string, use func(columns []string, values []sql.RawBytes) error) error {
-	rows, err := c.conn.QueryContext(ctx, query)
-	if err != nil {
-		return err
-	}
-	defer rows.Close()
-	columns, err := rows.Columns()
-	if err != nil {
-		return err
-	}
-	values, pointers := make([]sql.RawBytes, len(columns)), make([]any, len(columns))
-	for i := range values {
-		pointers[i] = &values[i]
-	}
-	for rows.Next() {
-		if err := rows.Scan(pointers...); err != nil {
-			return err
-		}
-		if err := use(columns, values); err != nil {
-			return err
-		}
-	}
-	return rows.Err()
-}
-
-// A row has values by the lower-case name of their column. NULL is "".
-type row map[string]string
-
-func (r row) number(column string) int64 {
-	n, _ := strconv.ParseInt(r[column], 10, 64) // NULL is 0
-	return n
-}
-
-func (c *Conn) rows(ctx context.Context, query string) (all []row, err error) {
-	err = c.each(ctx, query, func(columns []string, values []sql.RawBytes) error {
-		r := row{}
+// rows runs a query and returns its rows, with the names of the columns in lower case. NULL is "".
+func (c *Conn) rows(ctx context.Context, query string) (all []sqlconn.Row, err error) {
+	err = c.conn.EachRaw(ctx, query, func(columns []string, values []sql.RawBytes) error {
+		r := sqlconn.Row{}
 		for i, name := range columns {
 			r[strings.ToLower(name)] = string(values[i])
 		}
@@ -211,24 +138,10 @@ func (c *Conn) rows(ctx context.Context, query string) (all []row, err error) {
 }
 
 // row runs a query and returns its first row, or nil if there is none.
-func (c *Conn) row(ctx context.Context, query string) (row, error) {
+func (c *Conn) row(ctx context.Context, query string) (sqlconn.Row, error) {
 	all, err := c.rows(ctx, query)
 	if len(all) == 0 {
 		return nil, err
 	}
 	return all[0], err
 }
-
-// quote returns a quoted SQL identifier, with dots between its parts.
-func quote(parts ...string) string {
-	var quoted []string
-	for _, p := range parts {
-		quoted = append(quoted, "`"+strings.ReplaceAll(p, "`", "``")+"`")
-	}
-	return strings.Join(quoted, ".")
-}
-
-var escapes = strings.NewReplacer(`\`, `\\`, `'`, `\'`)
-
-// literal returns s as an SQL string literal.
-func literal(s string) string { return "'" + escapes.Replace(s) + "'" }

@@ -10,6 +10,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // Switch replaces the live tables with the loaded tables. One RENAME TABLE moves the old tables away and brings in the
@@ -26,11 +27,11 @@ func (t *Transfer) Switch(ctx context.Context, l *Load) error {
 	if err := archive.SaveRecord(t.Journal, t); err != nil {
 		return err
 	}
-	err = c.exec(ctx, string(logging(l.Route != Unlogged).Text), "CREATE DATABASE IF NOT EXISTS "+quote(l.Database)+l.options, "USE "+quote(l.Database))
+	err = c.exec(ctx, string(logging(l.Route != Unlogged).Text), "CREATE DATABASE IF NOT EXISTS "+sqlconn.QuoteName(l.Database)+l.options, "USE "+sqlconn.QuoteName(l.Database))
 	if err != nil {
 		return err
 	}
-	s := script{stages: append([]stage{{before, l.Undo}}, l.fill()...), after: l.After, last: []statement{plain("DROP DATABASE %s", quote(l.New))}}
+	s := script{stages: append([]stage{{before, l.Undo}}, l.fill()...), after: l.After, last: []statement{plain("DROP DATABASE %s", sqlconn.QuoteName(l.New))}}
 	l.Problem, err = c.dialect.runSwitch(context.WithoutCancel(ctx), t, l, s)
 	if errors.Is(err, mysql.ErrPktTooLarge) {
 		return fmt.Errorf("the switch of %q exceeds the server's max_allowed_packet: raise it, and restore again", l.Database)
@@ -81,17 +82,17 @@ func (l *Load) plan(ctx context.Context, c *Conn, salvage string) (before []stat
 // or their placeholders. live and objects are the tables and the triggers, routines, views and events to replace.
 func (l *Load) renames(ctx context.Context, c *Conn, live []Table, objects []object, keys []foreignKey) (all []string, err error) {
 	for _, t := range live {
-		all = append(all, t.quoted()+" TO "+quote(l.Old, t.Name))
+		all = append(all, t.quoted()+" TO "+sqlconn.QuoteName(l.Old, t.Name))
 	}
 	if l.Route == Refilled {
-		if err := c.exec(ctx, string(c.placeholder(quote(l.New, waiting)).Text)); err != nil {
+		if err := c.exec(ctx, string(c.placeholder(sqlconn.QuoteName(l.New, waiting)).Text)); err != nil {
 			return nil, err
 		}
 		placeholders, err := c.dialect.planRefill(ctx, c, l, live, objects, keys)
-		return slices.Concat(all, []string{quote(l.New, waiting) + " TO " + quote(l.New, filling)}, placeholders), err
+		return slices.Concat(all, []string{sqlconn.QuoteName(l.New, waiting) + " TO " + sqlconn.QuoteName(l.New, filling)}, placeholders), err
 	}
 	for _, t := range l.Tables {
-		all = append(all, quote(l.New, t.Name)+" TO "+t.quoted())
+		all = append(all, sqlconn.QuoteName(l.New, t.Name)+" TO "+t.quoted())
 	}
 	return all, nil
 }
@@ -123,7 +124,7 @@ func (c *Conn) waitForTables(ctx context.Context, tables []Table) error {
 	for _, t := range tables {
 		locks = append(locks, t.quoted()+" WRITE")
 	}
-	if err := c.exec(ctx, "LOCK TABLES "+strings.Join(locks, ", ")); isError(err, lockWaitTimeout) {
+	if err := c.exec(ctx, "LOCK TABLES "+strings.Join(locks, ", ")); sqlconn.IsError(err, sqlconn.CodeLockWait) {
 		return fmt.Errorf("a long transaction uses the tables of %q: find it with SHOW PROCESSLIST, end it, and restore again", tables[0].Database)
 	}
 	return c.exec(ctx, "UNLOCK TABLES") // a broken table can't be locked, but it can be replaced
@@ -134,12 +135,12 @@ func (c *Conn) waitForTables(ctx context.Context, tables []Table) error {
 const definitions = "drover_definitions"
 
 func (l *Load) keepAside(objects []object) []statement {
-	all := []statement{plain("CREATE DATABASE %s", quote(l.Old))}
+	all := []statement{plain("CREATE DATABASE %s", sqlconn.QuoteName(l.Old))}
 	for i, o := range objects {
 		if i == 0 {
-			all = append(all, plain("CREATE TABLE %s (n INT PRIMARY KEY, definition LONGBLOB)", quote(l.Old, definitions)))
+			all = append(all, plain("CREATE TABLE %s (n INT PRIMARY KEY, definition LONGBLOB)", sqlconn.QuoteName(l.Old, definitions)))
 		}
-		all = append(all, plain("INSERT INTO %s VALUES (%d, X'%x')", quote(l.Old, definitions), i, o.create.Text))
+		all = append(all, plain("INSERT INTO %s VALUES (%d, X'%x')", sqlconn.QuoteName(l.Old, definitions), i, o.create.Text))
 	}
 	return all
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A Table describes a table, with the row count and checksum that a backup has recorded for it.
@@ -30,7 +31,7 @@ func (t Table) String() string { return t.Database + "." + t.Name }
 
 func (t Table) is(other Table) bool { return t.Database == other.Database && t.Name == other.Name }
 
-func (t Table) quoted() string { return quote(t.Database, t.Name) }
+func (t Table) quoted() string { return sqlconn.QuoteName(t.Database, t.Name) }
 
 // stored reports whether the table has rows of its own on this server's disk.
 func (t Table) stored() bool {
@@ -99,7 +100,7 @@ const (
 // including the history of a system-versioned table.
 func (c *Conn) columns(ctx context.Context, t Table) (all []column, source string, err error) {
 	rows, err := c.rows(ctx, `SELECT column_name, data_type, generation_expression expression FROM information_schema.columns
-		WHERE table_schema=`+literal(t.Database)+" AND table_name="+literal(t.Name)+" ORDER BY ordinal_position")
+		WHERE table_schema=`+sqlconn.QuoteString(t.Database)+" AND table_name="+sqlconn.QuoteString(t.Name)+" ORDER BY ordinal_position")
 	source, period := t.quoted(), false
 	for _, r := range rows {
 		if e := r["expression"]; e == "ROW START" || e == "ROW END" {
@@ -118,7 +119,7 @@ func (c *Conn) columns(ctx context.Context, t Table) (all []column, source strin
 }
 
 func newColumn(name, kind string) column {
-	name = quote(name)
+	name = sqlconn.QuoteName(name)
 	raw := "CAST(" + name + " AS BINARY)"
 	switch kind {
 	case "float": // prints with six digits, which is fewer than it holds
@@ -150,7 +151,7 @@ func (c *Conn) measure(ctx context.Context, t Table) (Table, error) {
 	}
 	r, err := c.row(ctx, "SELECT SQL_NO_CACHE COUNT(*) n, IFNULL(SUM(CAST(CONV(LEFT(MD5(CONCAT_WS(',',"+strings.Join(values, ",")+
 		")),16),16,10) AS UNSIGNED)),0) total FROM "+source)
-	t.Rows, t.Sum = r.number("n"), r["total"]
+	t.Rows, t.Sum = r.Int("n"), r["total"]
 	return t, err
 }
 
@@ -164,7 +165,7 @@ func (c *Conn) Compare(ctx context.Context, noted []Table, count tool.Counter) e
 		}
 		got, err := c.measure(ctx, want)
 		switch {
-		case refused(err):
+		case sqlconn.IsServerError(err):
 			found = append(found, fmt.Sprintf("table %q can't be read: %v", want, err))
 		case err != nil:
 			return fmt.Errorf("read table %q: %w", want, err)

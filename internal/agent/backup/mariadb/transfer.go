@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
 	"github.com/drover-lvs/drover/internal/agent/wire"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A Transfer brings tables into a running server with plain SQL, so its replicas and binary logs follow. It keeps a journal, from
@@ -105,7 +106,7 @@ func (t *Transfer) Stage(ctx context.Context, from *Conn, database, table string
 	if err := l.begin(ctx, t.Live); err != nil {
 		return err
 	}
-	if err := t.Live.exec(ctx, "CREATE DATABASE "+quote(l.New)+l.options, "USE "+quote(l.New)); err != nil {
+	if err := t.Live.exec(ctx, "CREATE DATABASE "+sqlconn.QuoteName(l.New)+l.options, "USE "+sqlconn.QuoteName(l.New)); err != nil {
 		return err
 	}
 	count := begin(rows)
@@ -138,7 +139,7 @@ func stamp() string {
 // read reads the tables to restore from the throw-away server into l, with their definitions and the triggers, routines,
 // views and events. It returns the total number of rows.
 func (l *Load) read(ctx context.Context, from *Conn) (rows int64, err error) {
-	r, err := from.row(ctx, "SELECT default_collation_name c FROM information_schema.schemata WHERE schema_name"+siteData+" AND schema_name="+literal(l.Database))
+	r, err := from.row(ctx, "SELECT default_collation_name c FROM information_schema.schemata WHERE schema_name"+siteData+" AND schema_name="+sqlconn.QuoteString(l.Database))
 	if err != nil {
 		return 0, err
 	}
@@ -164,13 +165,13 @@ func (l *Load) read(ctx context.Context, from *Conn) (rows int64, err error) {
 			rows += l.Tables[i].Rows
 		}
 	}
-	l.options = " COLLATE " + quote(r["c"])
+	l.options = " COLLATE " + sqlconn.QuoteName(r["c"])
 	l.objects, err = l.objectsIn(ctx, from)
 	return rows, err
 }
 
 func (l *Load) tablesIn(ctx context.Context, c *Conn) ([]Table, error) {
-	all, err := c.tables(ctx, "table_schema="+literal(l.Database))
+	all, err := c.tables(ctx, "table_schema="+sqlconn.QuoteString(l.Database))
 	return slices.DeleteFunc(all, func(t Table) bool { return !l.covers(t) }), err
 }
 

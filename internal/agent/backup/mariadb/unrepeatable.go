@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -35,7 +36,7 @@ func Unrepeatable(sql string) string {
 func (c *Conn) Unrepeatable(ctx context.Context, database string) (string, error) {
 	where := siteData
 	if database != "" {
-		where = "=" + literal(database)
+		where = "=" + sqlconn.QuoteString(database)
 	}
 	rows, err := c.rows(ctx, "SELECT column_default text FROM information_schema.columns WHERE column_default LIKE '%(%' AND table_schema"+where+
 		" UNION SELECT action_statement FROM information_schema.triggers WHERE event_object_schema"+where+

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A catalog has a description of each object. Equal objects have equal descriptions.
@@ -95,7 +97,7 @@ func (sc *Scope) list(queries ...string) reader {
 	}
 }
 
-func describeRow(r Row) string {
+func describeRow(r sqlconn.Row) string {
 	maps.DeleteFunc(r, func(name, _ string) bool { return slices.Contains(localColumns, name) })
 	if r["plugin"] == "parsec" { // each server picks a salt
 		delete(r, "authentication_string")

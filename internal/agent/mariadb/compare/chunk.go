@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strconv"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A chunk has as many rows as the primary reads in chunkTime, within these limits.
@@ -25,7 +27,7 @@ type chunk struct {
 func (c chunk) query(columns string) string {
 	switch {
 	case c.key != nil:
-		return "SELECT " + columns + c.from() + " FORCE INDEX (" + quoteName(c.key.index) + ") WHERE " + c.where
+		return "SELECT " + columns + c.from() + " FORCE INDEX (" + sqlconn.QuoteName(c.key.index) + ") WHERE " + c.where
 	case c.transactional():
 		return "SELECT " + columns + c.from() + " WHERE " + c.where
 	}
@@ -43,7 +45,7 @@ func (c chunk) split(ctx context.Context, s Session, n int) (head chunk, rest *c
 	if c.key == nil {
 		return c, nil, nil
 	}
-	order := c.key.join(", ", func(_ int, col column) string { return c.sql() + "." + quoteName(col.name) })
+	order := c.key.join(", ", func(_ int, col column) string { return c.sql() + "." + sqlconn.QuoteName(col.name) })
 	rows, err := s.Query(ctx, fmt.Sprintf("%s ORDER BY %s LIMIT %d, 1", c.query(c.key.id()+" id"), order, n-1))
 	if len(rows) == 0 {
 		return c, nil, err

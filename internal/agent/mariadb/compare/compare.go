@@ -5,7 +5,6 @@ package compare
 import (
 	"cmp"
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -13,15 +12,12 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/go-sql-driver/mysql"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
-
-// A Row has values by column name. NULL has no entry.
-type Row = map[string]string
 
 // A Session is one connection to a server. It must not reconnect, and must have run Settings.
 type Session interface {
-	Query(ctx context.Context, query string, args ...any) ([]Row, error)
+	Query(ctx context.Context, query string, args ...any) ([]sqlconn.Row, error)
 	Exec(ctx context.Context, statements string) error
 }
 
@@ -103,22 +99,4 @@ func mismatches[K, V comparable](source, copied map[K]V) map[K]pair[V] {
 	return found
 }
 
-// The error numbers of MariaDB and MySQL.
-const (
-	errNoDatabase       = 1049
-	errNoTable          = 1146
-	errStatementTimeout = 1969
-	errQueryTimeout     = 3024
-)
-
-// errorNumber returns the number of an error that a server has sent, and otherwise 0.
-func errorNumber(err error) uint16 {
-	if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
-		return e.Number
-	}
-	return 0
-}
-
-func quoteName(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
-
-func (o Object) sql() string { return quoteName(o.Database) + "." + quoteName(o.Name) }
+func (o Object) sql() string { return sqlconn.QuoteName(o.Database, o.Name) }

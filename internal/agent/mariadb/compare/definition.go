@@ -8,13 +8,14 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // definition is the reader of the table o.
 func (o Object) definition(ctx context.Context, s Session) (catalog, error) {
 	rows, err := s.Query(ctx, "SHOW CREATE TABLE "+o.sql())
-	if n := errorNumber(err); n == errNoTable || n == errNoDatabase {
+	if sqlconn.IsMissingTable(err) {
 		return nil, nil
 	}
 	if err != nil || len(rows) == 0 {

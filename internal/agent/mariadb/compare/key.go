@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A key is a unique index by which a table can be read in order. Its values travel as an ID: hexadecimal, between commas.
@@ -58,7 +60,7 @@ func (k *key) id() string {
 		case slices.Contains(shortTypes, c.dataType):
 			return c.text()
 		case c.dataType == "enum":
-			return "HEX(CAST(" + quoteName(c.name) + "+0 AS CHAR))"
+			return "HEX(CAST(" + sqlconn.QuoteName(c.name) + "+0 AS CHAR))"
 		}
 		return "HEX(" + c.text() + ")"
 	}) + ")"
@@ -87,13 +89,13 @@ func (c column) literal(value []byte) string {
 
 // is returns the condition for the row with this ID.
 func (k *key) is(id string) string {
-	return k.join(" AND ", func(i int, c column) string { return quoteName(c.name) + "=" + c.literal(value(id, i)) })
+	return k.join(" AND ", func(i int, c column) string { return sqlconn.QuoteName(c.name) + "=" + c.literal(value(id, i)) })
 }
 
 // beyond returns the condition for the rows on one side of an ID; op is > or <=. MariaDB uses no index for (a, b) > (1, 2).
 func (k *key) beyond(op, id string) string {
 	return "(" + k.join(" AND (", func(i int, c column) string {
-		name, bound := quoteName(c.name), c.literal(value(id, i))
+		name, bound := sqlconn.QuoteName(c.name), c.literal(value(id, i))
 		if i == len(k.columns)-1 {
 			return name + op + bound
 		}

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A Live compares running replicas with their primary.
@@ -165,15 +167,15 @@ func intersect[K comparable, V any](suspects, found map[K]V) {
 
 // ofObject reports whether err concerns one object, so that the comparison can go on with the next.
 func ofObject(err error) bool {
-	return errorNumber(err) != 0 || errors.Is(err, errChanging) || errors.Is(err, errBusy)
+	return sqlconn.IsServerError(err) || errors.Is(err, errChanging) || errors.Is(err, errBusy)
 }
 
 const tooLarge = "has no usable key, and reading it at once would block writes: add a primary key, or convert it to InnoDB"
 
 // note records an error, which may be nil, of the comparison of o.
 func (r *Replica) note(o Object, err error) {
-	switch n := errorNumber(err); {
-	case n == errStatementTimeout, n == errQueryTimeout:
+	switch {
+	case sqlconn.IsError(err, sqlconn.CodeStatementTimeout, sqlconn.CodeQueryTimeout):
 		r.Unchecked = append(r.Unchecked, Finding{Object: o, Text: tooLarge})
 	case ofObject(err):
 		r.Unchecked = append(r.Unchecked, Finding{Object: o, Text: fmt.Sprint("was not compared: ", err)})
@@ -224,7 +226,7 @@ func (l *Live) compareTable(ctx context.Context, t table, replicas []*Replica) e
 		return nil
 	}
 	err := l.compareRows(ctx, t, replicas)
-	if n := errorNumber(err); n == errNoTable || n == errNoDatabase { // it was dropped
+	if sqlconn.IsMissingTable(err) { // it was dropped
 		return nil
 	}
 	return err

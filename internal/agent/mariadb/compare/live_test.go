@@ -10,6 +10,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -129,8 +130,8 @@ func TestFailures(t *testing.T) {
 	}{
 		{"a lock passes", false, tableAttempts - 1, lockWait, next, 3},
 		{"a lock stays", false, tableAttempts, lockWait, next + "][table d.t was not compared: Error 1205: wait", 3},
-		{"too large", true, 1, &mysql.MySQLError{Number: errQueryTimeout}, next + "][table d.t " + tooLarge, 1},
-		{"dropped", true, tableAttempts, &mysql.MySQLError{Number: errNoTable}, next, 1},
+		{"too large", true, 1, &mysql.MySQLError{Number: sqlconn.CodeQueryTimeout}, next + "][table d.t " + tooLarge, 1},
+		{"dropped", true, tableAttempts, &mysql.MySQLError{Number: sqlconn.CodeNoTable}, next, 1},
 		{"the replica dies", false, 1, io.EOF, "EOF", 2},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab/database"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -79,7 +80,7 @@ func (s *session) Exec(ctx context.Context, statements string) (err error) {
 	return err
 }
 
-func (s *session) Query(ctx context.Context, query string, args ...any) (all []Row, err error) {
+func (s *session) Query(ctx context.Context, query string, args ...any) (all []sqlconn.Row, err error) {
 	if err := s.before(query); err != nil {
 		return nil, err
 	}
@@ -90,7 +91,7 @@ func (s *session) Query(ctx context.Context, query string, args ...any) (all []R
 	defer rows.Close()
 	names, err := rows.Columns()
 	for err == nil && rows.Next() {
-		values, r := make([]any, len(names)), Row{}
+		values, r := make([]any, len(names)), sqlconn.Row{}
 		for i := range values {
 			values[i] = new(sql.NullString)
 		}

@@ -3,13 +3,15 @@ package compare
 import (
 	"context"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // compareUnopened compares a MEMORY table on the MySQL replicas that have not opened it since their start, and returns the others.
 // Such a table is empty. Opening it would log a transaction on the replica, which could then not acknowledge commits.
 func (l *Live) compareUnopened(ctx context.Context, o Object, replicas []*Replica) (others []*Replica, err error) {
 	filled, err := l.Primary.Query(ctx, "SELECT 1 FROM "+o.sql()+" LIMIT 1")
-	if n := errorNumber(err); n == errNoTable || n == errNoDatabase {
+	if sqlconn.IsMissingTable(err) {
 		return replicas, nil
 	}
 	if len(filled) == 0 {
@@ -35,8 +37,8 @@ func (l *Live) compareUnopened(ctx context.Context, o Object, replicas []*Replic
 
 // wasOpened reports whether MySQL has opened a table since its start. The table cache forgets, so only performance_schema can deny it.
 func (o Object) wasOpened(ctx context.Context, s Session) (opened, known bool, err error) {
-	cached, err := s.Query(ctx, "SHOW OPEN TABLES FROM "+quoteName(o.Database))
-	if err != nil || slices.ContainsFunc(cached, func(r Row) bool { return r["Table"] == o.Name }) {
+	cached, err := s.Query(ctx, "SHOW OPEN TABLES FROM "+sqlconn.QuoteName(o.Database))
+	if err != nil || slices.ContainsFunc(cached, func(r sqlconn.Row) bool { return r["Table"] == o.Name }) {
 		return true, true, err
 	}
 	rows, err := s.Query(ctx, `SELECT MAX(object_schema=? AND object_name=?) opened, MAX(object_schema='drover')

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // HasRows is the condition on information_schema.tables that leaves out views, and engines whose rows are in other tables.
@@ -43,7 +45,7 @@ var (
 
 // text returns an expression for a short ASCII text, without commas, that differs for different values.
 func (c column) text() string {
-	switch name := quoteName(c.name); {
+	switch name := sqlconn.QuoteName(c.name); {
 	case slices.Contains(numberTypes, c.dataType), slices.Contains(quotedTypes, c.dataType):
 		return "CAST(" + name + " AS CHAR)"
 	case slices.Contains(shortTypes, c.dataType):
@@ -118,7 +120,7 @@ func (rs *rowSet) hash() string {
 		texts = append(texts, "IFNULL("+c.text()+", 'N')")
 	}
 	if rs.history && rs.period != nil { // a current row ends in 2038 or, from MariaDB 11.5 on, in 2106
-		texts = append(texts, "CAST("+quoteName(rs.period[0])+" AS CHAR)",
+		texts = append(texts, "CAST("+sqlconn.QuoteName(rs.period[0])+" AS CHAR)",
 			"REPLACE(CAST("+RowEnd(rs.period[0], rs.period[1])+" AS CHAR), '2106-02-07 06:28:15', '2038-01-19 03:14:07')")
 	}
 	return "CAST(CONV(LEFT(SHA1(CONCAT_WS(',', " + strings.Join(texts, ", ") + ")), 15), 16, 10) AS UNSIGNED)"
@@ -127,7 +129,7 @@ func (rs *rowSet) hash() string {
 // RowEnd returns the expression for the end of a row's period, as a copy has it. A cascade on a replica can end a row before its
 // start, and no server loads that.
 func RowEnd(start, end string) string {
-	return "GREATEST(" + quoteName(end) + ", " + quoteName(start) + " + INTERVAL 1 MICROSECOND)"
+	return "GREATEST(" + sqlconn.QuoteName(end) + ", " + sqlconn.QuoteName(start) + " + INTERVAL 1 MICROSECOND)"
 }
 
 // A checksum has the number of rows and the sum of their hashes. With XOR, two equal rows would cancel out.

@@ -1,4 +1,4 @@
-package flavor
+package gtid
 
 import (
 	"cmp"
@@ -16,17 +16,17 @@ type Interval struct {
 	First, Last uint64
 }
 
-// A GTIDSet is a set of MySQL transactions, as in @@gtid_executed. Its intervals are sorted, and neither overlap nor touch.
+// A Set is a set of MySQL transactions, as in @@gtid_executed. Its intervals are sorted, and neither overlap nor touch.
 // The zero value is the empty set. No method changes a set.
-type GTIDSet []Interval
+type Set []Interval
 
 var (
 	uuidPattern = lazy.Compile(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
 	tagPattern  = lazy.Compile(`^[a-z_][a-z0-9_]{0,31}$`)
 )
 
-// ParseGTIDSet reads a set as MySQL prints it, such as "UUID:1-5:7,\nUUID:1-3:tag:1".
-func ParseGTIDSet(text string) (GTIDSet, error) {
+// ParseSet reads a set as MySQL prints it, such as "UUID:1-5:7,\nUUID:1-3:tag:1".
+func ParseSet(text string) (Set, error) {
 	var all []Interval
 	for item := range strings.FieldsSeq(strings.ReplaceAll(strings.ToLower(text), ",", " ")) {
 		parts := strings.Split(item, ":")
@@ -43,7 +43,7 @@ func ParseGTIDSet(text string) (GTIDSet, error) {
 			return nil, fmt.Errorf("%q is not a GTID set", item)
 		}
 	}
-	return NewGTIDSet(all...), nil
+	return NewSet(all...), nil
 }
 
 func parseInterval(source, text string) (Interval, bool) {
@@ -56,8 +56,8 @@ func parseInterval(source, text string) (Interval, bool) {
 	return Interval{source, first, last}, err1 == nil && err2 == nil && first > 0 && first <= last
 }
 
-// NewGTIDSet returns the set of the transactions in the intervals, which may overlap.
-func NewGTIDSet(intervals ...Interval) (set GTIDSet) {
+// NewSet returns the set of the transactions in the intervals, which may overlap.
+func NewSet(intervals ...Interval) (set Set) {
 	for _, next := range slices.SortedFunc(slices.Values(intervals), func(a, b Interval) int {
 		return cmp.Or(cmp.Compare(a.Source, b.Source), cmp.Compare(a.First, b.First))
 	}) {
@@ -71,7 +71,7 @@ func NewGTIDSet(intervals ...Interval) (set GTIDSet) {
 }
 
 // String returns the set as MySQL reads it, on one line. The text needs no escaping in SQL.
-func (s GTIDSet) String() string {
+func (s Set) String() string {
 	var b strings.Builder
 	for i, in := range s {
 		switch {
@@ -89,10 +89,10 @@ func (s GTIDSet) String() string {
 }
 
 // Union returns the transactions that are in s or in other.
-func (s GTIDSet) Union(other GTIDSet) GTIDSet { return NewGTIDSet(slices.Concat(s, other)...) }
+func (s Set) Union(other Set) Set { return NewSet(slices.Concat(s, other)...) }
 
 // Subtract returns the transactions of s that are not in other.
-func (s GTIDSet) Subtract(other GTIDSet) (rest GTIDSet) {
+func (s Set) Subtract(other Set) (rest Set) {
 	for _, in := range s {
 		for _, cut := range other {
 			if cut.Source != in.Source || cut.Last < in.First || cut.First > in.Last || in.First > in.Last {
@@ -111,10 +111,10 @@ func (s GTIDSet) Subtract(other GTIDSet) (rest GTIDSet) {
 }
 
 // Contains reports whether s has every transaction of other.
-func (s GTIDSet) Contains(other GTIDSet) bool { return len(other.Subtract(s)) == 0 }
+func (s Set) Contains(other Set) bool { return len(other.Subtract(s)) == 0 }
 
 // Count returns the number of transactions.
-func (s GTIDSet) Count() (n uint64) {
+func (s Set) Count() (n uint64) {
 	for _, in := range s {
 		n += in.Last - in.First + 1
 	}

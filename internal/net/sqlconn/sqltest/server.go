@@ -1,4 +1,5 @@
-package mariadb
+// Package sqltest is a mock of a MariaDB or MySQL server, for tests.
+package sqltest
 
 import (
 	"encoding/binary"
@@ -11,14 +12,20 @@ import (
 	"sync/atomic"
 
 	"github.com/go-sql-driver/mysql"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // greeting is a server's first packet: protocol 10, without TLS.
 const greeting = "\x0amock\x00\x01\x00\x00\x00saltsalt\x00\x01\x82\x21\x02\x00\x08\x00\x15\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00" +
 	"saltsaltsalt\x00mysql_native_password\x00"
 
-// serveSQL speaks the text protocol of MySQL, and accepts any login. An error other than a MySQLError ends the connection.
-func serveSQL(conn net.Conn, trips *atomic.Int32, answer func(query string) ([]row, error)) {
+// Null is the value that Serve sends as NULL.
+const Null = "\xfb"
+
+// Serve speaks the text protocol of MySQL, accepts any login, and counts the requests in trips.
+// An error other than a MySQLError ends the connection.
+func Serve(conn net.Conn, trips *atomic.Int32, answer func(query string) ([]sqlconn.Row, error)) {
 	defer conn.Close()
 	packets, head := []string{greeting}, []byte{0, 0, 0, 255} // the last byte numbers the packets
 	for {
@@ -65,7 +72,7 @@ func serveSQL(conn net.Conn, trips *atomic.Int32, answer func(query string) ([]r
 }
 
 // resultPackets returns a result set. more announces another.
-func resultPackets(rows []row, more bool) []string {
+func resultPackets(rows []sqlconn.Row, more bool) []string {
 	const textColumn = "\x00\x0c\x21\x00\xff\x00\x00\x00\xfd\x00\x00\x00\x00\x00"
 	end, names := "\xfe\x00\x00\x02\x00", []string{"none"}
 	if more {
@@ -83,7 +90,11 @@ func resultPackets(rows []row, more bool) []string {
 	for _, r := range rows {
 		var values strings.Builder
 		for _, name := range names {
-			values.WriteString(sized(r[name]))
+			if r[name] == Null {
+				values.WriteString(Null)
+			} else {
+				values.WriteString(sized(r[name]))
+			}
 		}
 		packets = append(packets, values.String())
 	}
