@@ -57,22 +57,22 @@ func (s *server) allowHashes(ctx context.Context, job func(context.Context) erro
 	}
 	// A plugin such as simple_password_check or cracklib can't judge a hash, so MariaDB refuses it. These passwords have 128
 	// random bits, and every server derives the same ones, so they can't follow each site's rules.
-	if err := s.do(ctx, "allow password hashes", "SET GLOBAL strict_password_validation=0"); err != nil {
+	if err := s.Do(ctx, "allow password hashes", "SET GLOBAL strict_password_validation=0"); err != nil {
 		return err
 	}
 	ctx = context.WithoutCancel(ctx)
-	return errors.Join(job(ctx), s.do(ctx, "refuse password hashes again", "SET GLOBAL strict_password_validation=1"))
+	return errors.Join(job(ctx), s.Do(ctx, "refuse password hashes again", "SET GLOBAL strict_password_validation=1"))
 }
 
 func (c *Cluster) grantAll(ctx context.Context) error {
 	for _, a := range c.config.accounts("SLAVE MONITOR") {
 		for _, grant := range a.grants {
-			if err := c.self.do(ctx, "create the account "+a.user, "GRANT "+grant+" TO ?@? IDENTIFIED BY PASSWORD ?", a.user, a.host, c.secret.hash(a.user)); err != nil {
+			if err := c.self.Do(ctx, "create the account "+a.user, "GRANT "+grant+" TO ?@? IDENTIFIED BY PASSWORD ?", a.user, a.host, c.secret.hash(a.user)); err != nil {
 				return err
 			}
 		}
 		// default_password_lifetime would end replication one day.
-		if err := c.self.do(ctx, "create the account "+a.user, "ALTER USER ?@? PASSWORD EXPIRE NEVER", a.user, a.host); err != nil {
+		if err := c.self.Do(ctx, "create the account "+a.user, "ALTER USER ?@? PASSWORD EXPIRE NEVER", a.user, a.host); err != nil {
 			return err
 		}
 	}

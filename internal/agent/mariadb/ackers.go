@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -30,17 +31,17 @@ type audience struct {
 	acking   int // how many readers have semi-sync on; MariaDB does not say which
 }
 
-func readAccountHosts(ctx context.Context, s *session) ([]string, error) {
-	return s.column(ctx, "host", s.spell("SELECT host FROM mysql.global_priv WHERE user='"+replicaAccount+"' ORDER BY host"))
+func readAccountHosts(ctx context.Context, s *session.Session) ([]string, error) {
+	return s.Column(ctx, "host", s.Spell("SELECT host FROM mysql.global_priv WHERE user='"+replicaAccount+"' ORDER BY host"))
 }
 
 func (s *server) readAudience(ctx context.Context) (a audience, err error) {
-	if a.accounts, err = readAccountHosts(ctx, s.session); err != nil {
+	if a.accounts, err = readAccountHosts(ctx, s.Session); err != nil {
 		return a, err
 	}
-	err = s.each(ctx, func(r sqlconn.Row) {
+	err = s.Each(ctx, func(r sqlconn.Row) {
 		a.readers, a.acking = append(a.readers, reader{r["id"], r["user"], r["host"]}), int(r.Uint("acking"))
-	}, s.spell(`SELECT id, user, host, (SELECT variable_value FROM information_schema.global_status
+	}, s.Spell(`SELECT id, user, host, (SELECT variable_value FROM information_schema.global_status
 		WHERE variable_name='Rpl_semi_sync_master_clients') acking FROM information_schema.processlist WHERE command LIKE 'Binlog%'`))
 	for i, r := range a.readers {
 		a.readers[i].host = a.address(ctx, r)
@@ -173,8 +174,8 @@ func (l servers) ackerProblems(p *server, a ackers) (list []Problem) {
 	}
 	if len(a.Strangers) > 0 {
 		variable := "rpl_semi_sync_slave_enabled"
-		if p.session != nil {
-			variable = p.spell(variable)
+		if p.Session != nil {
+			variable = p.Spell(variable)
 		}
 		list = append(list, problem(p.Name, "STRANGER", "turn "+variable+" off there and restart its replication; if it is gone for good, "+init,
 			"has had acknowledgements from another replica (%s), so a failover could lose commits", strings.Join(a.Strangers, " or "))...)

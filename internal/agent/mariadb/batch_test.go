@@ -5,13 +5,14 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestPollsTakeFewRoundTrips(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
-		db, err := openDB("unix", s.config.Socket, heartbeatAccount, "")
+		db, err := session.OpenPool("unix", s.config.Socket, heartbeatAccount, "")
 		must.NoError(t, err)
 		defer db.Close()
 		var h heart
@@ -39,9 +40,9 @@ func TestBatchAnswersOnlyWhatIsAsked(t *testing.T) {
 		for _, poll := range [][]string{{version, free, count}, {version, free, count}, {version, lock, count}, {version, lock, count, free}} {
 			s.trips.Store(0)
 			var columns []string
-			s.self.together(ctx, &last, func(ctx context.Context) {
+			s.self.Batch(ctx, &last, func(ctx context.Context) {
 				for _, text := range poll {
-					r, err := s.self.one(ctx, text)
+					r, err := s.self.One(ctx, text)
 					columns = append(columns, r["free"]+r["locked"]+r["n"]+when(sqlconn.IsError(err, sqlconn.CodeLockWait), "refused"))
 				}
 			})

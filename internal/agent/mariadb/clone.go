@@ -5,12 +5,9 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 )
-
-// cloningMark is the name of an empty database that marks an unfinished clone: the data does not match the GTID
-// position.
-const cloningMark = "drover_cloning"
 
 // clone replaces all data of the local server with a copy of p's. It changes no data before the whole copy is on the local disk,
 // and leaves cloningMark in place until it has compared the copy. After an error, the caller must call undoClone.
@@ -70,7 +67,7 @@ func (c *Cluster) clone(ctx context.Context, p *server, j *Joined) error {
 func (mariaDB) prepareClone(context.Context, *Cluster, gtid.List) error { return nil }
 
 func (mariaDB) parkLoadedEvents(ctx context.Context, s *server) error {
-	return s.do(ctx, "disable the events", "UPDATE mysql.event SET status='SLAVESIDE_DISABLED' WHERE status='ENABLED'")
+	return s.Do(ctx, "disable the events", "UPDATE mysql.event SET status='SLAVESIDE_DISABLED' WHERE status='ENABLED'")
 }
 
 // beside runs a long job without holding the local server's advisory lock, so that the job does not block a failover. The
@@ -120,17 +117,17 @@ func (s *server) forgetHistory(ctx context.Context) error {
 		return err
 	}
 	// RESET MASTER fails while a client, such as a backup, reads the log.
-	readers, err := s.column(ctx, "id", "SELECT id FROM information_schema.processlist WHERE command LIKE 'Binlog%'")
+	readers, err := s.Column(ctx, "id", "SELECT id FROM information_schema.processlist WHERE command LIKE 'Binlog%'")
 	if err != nil {
 		return err
 	}
 	for _, id := range readers {
-		_ = s.exec(ctx, "KILL CONNECTION "+id) // it may have left by itself
+		_ = s.Exec(ctx, "KILL CONNECTION "+id) // it may have left by itself
 	}
-	return s.write(ctx, "reset the binary log", s.spell("CREATE DATABASE IF NOT EXISTS "+cloningMark+"; SET GLOBAL rpl_semi_sync_master_enabled=0; RESET MASTER"))
+	return s.write(ctx, "reset the binary log", s.Spell("CREATE DATABASE IF NOT EXISTS "+session.CloningMark+"; SET GLOBAL rpl_semi_sync_master_enabled=0; RESET MASTER"))
 }
 
 func (mariaDB) setHistory(ctx context.Context, s *server, history, position gtid.List) error {
-	return s.do(ctx, "set its position", "RESET MASTER; SET GLOBAL gtid_binlog_state=?; SET GLOBAL gtid_slave_pos=?; DROP DATABASE "+cloningMark,
+	return s.Do(ctx, "set its position", "RESET MASTER; SET GLOBAL gtid_binlog_state=?; SET GLOBAL gtid_slave_pos=?; DROP DATABASE "+session.CloningMark,
 		history.UpTo(position).String(), position.String())
 }

@@ -75,7 +75,7 @@ func (c *Cluster) keepOld(ctx context.Context, j *Joined) *journal {
 // writeJournal adds the local server's state to old, and stores it.
 func (c *Cluster) writeJournal(ctx context.Context, old *journal) (err error) {
 	s := c.self
-	if old.Limits, err = s.one(ctx, readLoadLimits); err != nil {
+	if old.Limits, err = s.One(ctx, readLoadLimits); err != nil {
 		return err
 	}
 	if s.source.host != "" && s.source.port != c.config.AdminPort { // its own binary log does not show its position
@@ -171,8 +171,8 @@ func (c *Cluster) reload(ctx context.Context, old *journal) (lost []string, err 
 	if err == nil {
 		scope.Skip = func(compare.Object) bool { return false } // verify_skip may have changed
 		err = c.aside(ctx, c.self, func(s *server) error {
-			if err = s.exec(ctx, compare.Settings); err == nil {
-				lost, err = old.Digest.Check(ctx, comparer{s.session}, scope)
+			if err = s.Exec(ctx, compare.Settings); err == nil {
+				lost, err = old.Digest.Check(ctx, s.Session, scope)
 			}
 			return err
 		})

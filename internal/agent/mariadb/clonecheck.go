@@ -6,6 +6,8 @@ import (
 	"math"
 	"os/exec"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
 // checkClone returns an error if copying the primary p to the local server would fail, or would block p's commits because no
@@ -33,7 +35,7 @@ func (c *Cluster) checkClone(ctx context.Context, p *server) (upgrade bool, err 
 }
 
 func (mariaDB) checkCopy(s, p *server) (upgrade bool, err error) {
-	ours, theirs := s.version, p.version
+	ours, theirs := s.Version, p.Version
 	if !ours.AtLeast(theirs.Major, theirs.Minor, 0) {
 		return false, fmt.Errorf("MariaDB %s can't load a copy of %s, which runs %s: upgrade %s first", ours.Series(), p.Name, theirs.Series(), s.Name)
 	}
@@ -56,11 +58,11 @@ func needPrograms(cure string, programs ...string) error {
 // checkEngines returns an error unless s has every storage engine that p's tables use. MariaDB may silently substitute
 // a missing engine.
 func (s *server) checkEngines(ctx context.Context, p *server) error {
-	ours, err := s.column(ctx, "name", "SELECT engine name FROM information_schema.engines WHERE support IN ('YES', 'DEFAULT')")
+	ours, err := s.Column(ctx, "name", "SELECT engine name FROM information_schema.engines WHERE support IN ('YES', 'DEFAULT')")
 	if err != nil {
 		return fmt.Errorf("%s: list its engines: %w", s.Name, err)
 	}
-	used, err := p.column(ctx, "name", "SELECT DISTINCT engine name FROM information_schema.tables WHERE engine IS NOT NULL AND table_schema "+userSchemas)
+	used, err := p.Column(ctx, "name", "SELECT DISTINCT engine name FROM information_schema.tables WHERE engine IS NOT NULL AND table_schema "+session.UserSchemas)
 	if err != nil {
 		return fmt.Errorf("%s: list its engines: %w", p.Name, err)
 	}
@@ -74,11 +76,11 @@ func (s *server) checkEngines(ctx context.Context, p *server) error {
 
 // checkSelectLimit returns an error if the server's default would cut a list of the dump program short. That can't override it.
 func (s *server) checkSelectLimit(ctx context.Context) error {
-	r, err := s.one(ctx, "SELECT @@global.sql_select_limit most")
+	r, err := s.One(ctx, "SELECT @@global.sql_select_limit most")
 	if r == nil || r.Uint("most") > math.MaxInt32 {
 		return err
 	}
-	longest, err := s.one(ctx, `SELECT GREATEST(100, (SELECT COUNT(*) FROM information_schema.tables WHERE table_schema `+userSchemas+`),
+	longest, err := s.One(ctx, `SELECT GREATEST(100, (SELECT COUNT(*) FROM information_schema.tables WHERE table_schema `+session.UserSchemas+`),
 		(SELECT MAX(table_rows) FROM information_schema.tables WHERE table_schema='mysql' AND table_name NOT RLIKE '^help|_stats$|_log$')) n`)
 	if longest.Uint("n") > r.Uint("most") {
 		return fmt.Errorf("%s has sql_select_limit=%s, which would cut its dump short: there, run SET GLOBAL sql_select_limit=DEFAULT", s.Name, r["most"])
@@ -93,7 +95,7 @@ func (s *server) lostMemoryRows(ctx context.Context) (bool, error) {
 	if s.source.applying || s.source.sqlError == "" {
 		return false, nil
 	}
-	names, err := s.column(ctx, "name", memoryTables+" LIMIT 1")
+	names, err := s.Column(ctx, "name", memoryTables+" LIMIT 1")
 	return len(names) > 0, err
 }
 
@@ -105,11 +107,11 @@ func (s *server) openMemoryTables(ctx context.Context) error {
 	_, tables, _ := s.tables(ctx) // the dump reports errors
 	for _, t := range tables {
 		if t["engine"] == "MEMORY" {
-			_, _ = s.one(ctx, "SELECT 1 FROM "+tableName(t)+" LIMIT 1")
+			_, _ = s.One(ctx, "SELECT 1 FROM "+tableName(t)+" LIMIT 1")
 		}
 	}
 	return s.look(ctx)
 }
 
 const memoryTables = `SELECT CONCAT(table_schema, '.', table_name) name FROM information_schema.tables
-	WHERE engine='MEMORY' AND table_schema ` + userSchemas
+	WHERE engine='MEMORY' AND table_schema ` + session.UserSchemas

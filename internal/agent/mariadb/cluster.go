@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/progress"
@@ -83,30 +84,32 @@ func (c *Cluster) Close() {
 
 // drop closes the SQL session with s and forgets the server's state. The server then counts as down, with the given error.
 func (s *server) drop(why error) {
-	if s.session != nil {
-		s.close()
+	if s.Session != nil {
+		s.Close()
 	}
 	s.facts, s.err, s.nextLogin = facts{}, why, nil
 }
 
 func (c *Cluster) connect(ctx context.Context, s *server) error {
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 	defer cancel()
-	session, err := c.login(ctx, s.Member)
+	conn, err := c.login(ctx, s.Member)
 	if err != nil {
-		return markRefusal(err)
+		return session.MarkRefusal(err)
 	}
-	s.session = session
+	conn.ServerName = s.Name
+	s.Session = conn
+	s.dialect = chooseDialect(conn.Version.Flavor)
 	return nil
 }
 
 // login opens a session with m: through the Unix socket if m is the local server, and otherwise at the admin port. The
 // socket counts against max_connections and the admin port does not, so login falls back to the admin port if the local
 // server is full.
-func (c *Cluster) login(ctx context.Context, m Member) (*session, error) {
-	atAdminPort := func() (*session, error) {
+func (c *Cluster) login(ctx context.Context, m Member) (*session.Session, error) {
+	atAdminPort := func() (*session.Session, error) {
 		address := netip.AddrPortFrom(m.Address, uint16(c.config.AdminPort)).String()
-		return dial(ctx, "tcp", address, adminAccount, c.secret.password(adminAccount))
+		return session.Dial(ctx, "tcp", address, adminAccount, c.secret.password(adminAccount))
 	}
 	if m != c.self.Member {
 		return atAdminPort()
@@ -125,12 +128,12 @@ func (c *Cluster) login(ctx context.Context, m Member) (*session, error) {
 func (c *Cluster) aside(ctx context.Context, s *server, job func(*server) error) error {
 	second := &server{Member: s.Member}
 	if err := c.connect(ctx, second); err != nil {
-		if isRefusal(err) {
+		if session.IsRefusal(err) {
 			return fmt.Errorf("%s: %w", s.Name, err)
 		}
-		return fmt.Errorf("%s: %s", s.Name, brief(err))
+		return fmt.Errorf("%s: %s", s.Name, session.Brief(err))
 	}
-	defer second.close()
+	defer second.Close()
 	return job(second)
 }
 
@@ -152,16 +155,16 @@ func (c *Cluster) survey(ctx context.Context) {
 // needSelf returns an error with advice if the local server can't be used, and nil if it answers.
 func (c *Cluster) needSelf() error {
 	err := c.self.err
-	if _, ok := errors.AsType[unsupportedError](err); ok || err == nil || isLoginError(err) {
+	if _, ok := errors.AsType[session.UnsupportedError](err); ok || err == nil || session.IsLoginError(err) {
 		return err
 	}
 	if sqlconn.IsError(err, sqlconn.CodeTooManyConnections) {
 		return fmt.Errorf("clients use up max_connections, and Drover can't log in on port %d: close some connections", c.config.AdminPort)
 	}
-	if isRefusal(err) {
+	if session.IsRefusal(err) {
 		return c.unseen(c.self, err)
 	}
-	return fmt.Errorf("can't reach %s at %s (%s): start it first", c.Flavor(), c.config.Socket, brief(err))
+	return fmt.Errorf("can't reach %s at %s (%s): start it first", c.Flavor(), c.config.Socket, session.Brief(err))
 }
 
 type servers []*server
@@ -236,15 +239,15 @@ var errBusy = errors.New("another drover mariadb command is at work: try again w
 
 // lockWait is how long a command waits for a server's advisory lock (GET_LOCK). It outlasts an agent's automatic repair
 // step, and the session of a machine that vanished while it held the lock.
-const lockWait = idleTimeout + 5*time.Second
+const lockWait = session.IdleTimeout + 5*time.Second
 
 // lock takes the advisory lock (GET_LOCK) of each server in address order, waiting up to wait for each, and then
 // refreshes their facts. Code that changes a server must hold its lock.
 func (l servers) lock(ctx context.Context, wait time.Duration) error {
 	byAddress := func(a, b *server) int { return a.Address.Compare(b.Address) }
 	for _, s := range slices.SortedFunc(slices.Values(l), byAddress) {
-		ctx, cancel := context.WithTimeout(ctx, wait+answerTimeout)
-		r, err := s.one(ctx, "SELECT GET_LOCK('drover', ?) locked", wait.Seconds())
+		ctx, cancel := context.WithTimeout(ctx, wait+session.AnswerTimeout)
+		r, err := s.One(ctx, "SELECT GET_LOCK('drover', ?) locked", wait.Seconds())
 		cancel()
 		if err != nil {
 			s.drop(err)
@@ -260,7 +263,7 @@ func (l servers) lock(ctx context.Context, wait time.Duration) error {
 // server since their state was last read, or if the primary refuses the login.
 func (c *Cluster) lockAll(ctx context.Context) error {
 	for _, s := range c.servers {
-		if _, ok := errors.AsType[unsupportedError](s.err); ok {
+		if _, ok := errors.AsType[session.UnsupportedError](s.err); ok {
 			return fmt.Errorf("%s: %w", s.Name, s.err)
 		}
 	}

@@ -41,19 +41,6 @@ func TestBadBlocks(t *testing.T) {
 	}
 }
 
-func TestVersions(t *testing.T) {
-	for version, want := range map[string]string{
-		"10.11.19-MariaDB-0+deb12u1-log": "<nil>",
-		"11.8.3-MariaDB":                 "<nil>",
-		"10.5.29-MariaDB":                "needs MariaDB 10.11",
-		"8.0.36-0ubuntu0.22.04.1":        "<nil>",
-		"5.7.44-log":                     "this is MySQL 5.7.44: Drover needs MySQL 8.0",
-	} {
-		_, _, err := chooseDialect(version)
-		wantError(t, err, want)
-	}
-}
-
 func TestSecretFile(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "secret")
 	for _, c := range []struct {

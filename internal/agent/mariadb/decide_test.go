@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
 	"github.com/drover-lvs/drover/internal/cluster/census"
@@ -248,7 +249,7 @@ func TestRejoinGivesUpBeforeItFillsTheDisk(t *testing.T) {
 	attempts, now := 0, time.Now()
 	for ; attempts < 100 && r.allows(now, doRejoin, 6); now = now.Add(2 * time.Hour) {
 		attempts++
-		if r.note(now, rescuedError{errTooSlow}); r.allows(now, doRejoin, 6) {
+		if r.note(now, rescuedError{session.ErrTooSlow}); r.allows(now, doRejoin, 6) {
 			t.Fatal("no pause after a failure")
 		}
 	}

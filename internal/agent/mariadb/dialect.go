@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/flavor"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
@@ -13,10 +14,7 @@ import (
 // A dialect is all that differs between MariaDB and MySQL. The proofs, the election and the order of the steps are the
 // same for both. The methods of mySQL are in the files mysql_*.go; those of mariaDB are beside their callers.
 type dialect interface {
-	// spell returns a statement or a variable's name, written for MariaDB, in this server's words. The text must hold no
-	// name or value of the user's.
-	spell(text string) string
-	readFacts(ctx context.Context, s *session) (facts, error)
+	readFacts(ctx context.Context, s *session.Session) (facts, error)
 	// override runs job, whose statements may write although s is read-only.
 	override(ctx context.Context, s *server, job func() error) error
 	// confirmsAtShutdown reports whether a clean shutdown tells clients that their waiting commits have succeeded.
@@ -101,54 +99,37 @@ type cloneDialect interface {
 	parkLoadedEvents(ctx context.Context, s *server) error
 }
 
-// An unsupportedError means that a database server answers, but Drover must leave it alone: its version is not supported,
-// its flavor is not that of the local server, or a newer Drover manages it.
-type unsupportedError struct{ error }
-
-// chooseDialect returns the dialect of a server with this @@version, or an unsupportedError.
-func chooseDialect(text string) (dialect, flavor.Version, error) {
-	v, err := flavor.Parse(text)
-	if err == nil {
-		err = v.CheckMySQL()
+// chooseDialect returns the dialect of a server's flavor.
+func chooseDialect(f flavor.Flavor) dialect {
+	if f == flavor.MySQL {
+		return mySQL{}
 	}
-	switch {
-	case err != nil:
-		return nil, v, unsupportedError{err}
-	case v.Flavor == flavor.MySQL:
-		return newMySQL(v), v, nil
-	case !v.AtLeast(10, 11, 0):
-		return nil, v, unsupportedError{fmt.Errorf("this is version %s: drover mariadb needs MariaDB 10.11 or later", text)}
-	}
-	return mariaDB{}, v, nil
+	return mariaDB{}
 }
 
 // mariaDB is the dialect of MariaDB 10.11 and later.
 type mariaDB struct{}
-
-func (mariaDB) spell(text string) string { return text }
 
 func (mariaDB) confirmsAtShutdown() bool { return false }
 
 // override has nothing to do, because read_only does not apply to Drover's account.
 func (mariaDB) override(_ context.Context, _ *server, job func() error) error { return job() }
 
-func (s *session) spell(text string) string { return s.dialect.spell(text) }
-
 // control runs fixed statements that are written for MariaDB, as do does.
 func (s *server) control(ctx context.Context, step, statements string, args ...any) error {
-	return s.do(ctx, step, s.spell(statements), args...)
+	return s.Do(ctx, step, s.Spell(statements), args...)
 }
 
 // write runs statements that change data on this server only, even if it is read-only.
 func (s *server) write(ctx context.Context, step, statements string, args ...any) error {
-	return s.dialect.override(ctx, s, func() error { return s.do(ctx, step, statements, args...) })
+	return s.dialect.override(ctx, s, func() error { return s.Do(ctx, step, statements, args...) })
 }
 
 // Flavor returns the local server's flavor. If no server has answered, it returns the flavor that is installed.
 func (c *Cluster) Flavor() flavor.Flavor {
 	for _, s := range append(servers{c.self}, c.servers...) {
-		if s != nil && s.session != nil {
-			return s.version.Flavor
+		if s != nil && s.Session != nil {
+			return s.Version.Flavor
 		}
 	}
 	return c.config.Flavor()
@@ -157,9 +138,9 @@ func (c *Cluster) Flavor() flavor.Flavor {
 // refuseMixed drops the servers whose flavor is not the local server's, and returns the error of the last one.
 func (c *Cluster) refuseMixed() (err error) {
 	for _, s := range c.servers {
-		if s.err == nil && c.self.err == nil && s.version.Flavor != c.self.version.Flavor {
-			err = unsupportedError{fmt.Errorf("%s runs %s and %s runs %s: all servers need the same one",
-				s.Name, s.version.Flavor, c.self.Name, c.self.version.Flavor)}
+		if s.err == nil && c.self.err == nil && s.Version.Flavor != c.self.Version.Flavor {
+			err = session.UnsupportedError{Err: fmt.Errorf("%s runs %s and %s runs %s: all servers need the same one",
+				s.Name, s.Version.Flavor, c.self.Name, c.self.Version.Flavor)}
 			s.drop(err)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -27,7 +28,7 @@ func (c *Cluster) dismiss(ctx context.Context) error {
 		s.dropAdmin(ctx, &a, host)
 		for _, r := range a.readers {
 			if r.user == replicaAccount && r.host == host {
-				_ = s.exec(ctx, "KILL CONNECTION "+r.id) // if it stays, it is reported as a stranger
+				_ = s.Exec(ctx, "KILL CONNECTION "+r.id) // if it stays, it is reported as a stranger
 			}
 		}
 	}
@@ -40,11 +41,11 @@ func (c *Cluster) dismiss(ctx context.Context) error {
 // dropAdmin ends the sessions of Drover's commands and agent on the given host.
 func (s *server) dropAdmin(ctx context.Context, a *audience, host string) {
 	var sessions []reader
-	_ = s.each(ctx, func(r sqlconn.Row) { sessions = append(sessions, reader{r["id"], replicaAccount, r["host"]}) }, // they can't log in again
+	_ = s.Each(ctx, func(r sqlconn.Row) { sessions = append(sessions, reader{r["id"], replicaAccount, r["host"]}) }, // they can't log in again
 		"SELECT id, host FROM information_schema.processlist WHERE user=?", adminAccount)
 	for _, r := range sessions {
 		if a.address(ctx, r) == host {
-			_ = s.exec(ctx, "KILL CONNECTION "+r.id) // it may have left by itself
+			_ = s.Exec(ctx, "KILL CONNECTION "+r.id) // it may have left by itself
 		}
 	}
 }
@@ -53,7 +54,7 @@ func (s *server) dropAdmin(ctx context.Context, a *audience, host string) {
 // the stored list of hosts that may acknowledge commits, from p's accounts and current connections.
 func (c *Cluster) renewAckers(ctx context.Context, p *server) error {
 	var a audience
-	err := poll(ctx, answerTimeout, func() (gone bool, err error) {
+	err := session.Poll(ctx, session.AnswerTimeout, func() (gone bool, err error) {
 		a, err = p.readAudience(ctx)
 		return !slices.ContainsFunc(a.readers, func(r reader) bool { return r.user == replicaAccount && c.servers.at(r.host) == nil }), err
 	})

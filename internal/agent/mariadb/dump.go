@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
@@ -38,10 +39,10 @@ func (c *Cluster) dump(ctx context.Context, s *server, i *image, w io.Writer) (e
 	buffer := bufio.NewWriter(w)
 	defer func() { err = cmp.Or(buffer.Flush(), err) }() // a dump program reports a full disk only as a broken pipe
 	w = io.MultiWriter(buffer, c.meter)
-	if err = s.dialect.dump(ctx, c, s, i, w); !errors.Is(err, errNoPosition) {
+	if err = s.dialect.dump(ctx, c, s, i, w); !errors.Is(err, session.ErrNoPosition) {
 		return err
 	}
-	if err := s.do(ctx, "begin a new binary log", "FLUSH LOCAL BINARY LOGS"); err != nil {
+	if err := s.Do(ctx, "begin a new binary log", "FLUSH LOCAL BINARY LOGS"); err != nil {
 		return err
 	}
 	return s.dialect.dump(ctx, c, s, i, w)
@@ -49,7 +50,7 @@ func (c *Cluster) dump(ctx context.Context, s *server, i *image, w io.Writer) (e
 
 // dump writes accounts, definitions, rows, and last the triggers.
 func (mariaDB) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.Writer) error {
-	strays, err := s.column(ctx, "flag", "SELECT CONCAT('--ignore-database=', schema_name) flag FROM information_schema.schemata WHERE schema_name LIKE '#mysql50#%'")
+	strays, err := s.Column(ctx, "flag", "SELECT CONCAT('--ignore-database=', schema_name) flag FROM information_schema.schemata WHERE schema_name LIKE '#mysql50#%'")
 	if err != nil {
 		return err
 	}
@@ -119,7 +120,7 @@ func (c *Cluster) snapshot(ctx context.Context, s, reader *server, i *image, beg
 		if err := begun(); err != nil {
 			return err
 		}
-		if err := i.manifest.ReadDefinitions(ctx, comparer{reader.session}); err != nil {
+		if err := i.manifest.ReadDefinitions(ctx, reader.Session); err != nil {
 			return err
 		}
 		return i.lockedRows.fill(func(w io.Writer) error { return locker.writeRows(ctx, w, locked, i) })
@@ -139,6 +140,6 @@ func (s *server) lockTables(ctx context.Context, tables []sqlconn.Row, primary b
 		locks = append(locks, tableName(t)+" READ")
 	}
 	// A machine that vanishes must not keep the locks for long.
-	return s.do(ctx, "lock the tables that are not InnoDB",
+	return s.Do(ctx, "lock the tables that are not InnoDB",
 		fmt.Sprintf("%s; SET net_write_timeout=30, sql_log_bin=%t; LOCK TABLES %s", compare.Settings, primary, strings.Join(locks, ", ")))
 }

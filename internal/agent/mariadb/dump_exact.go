@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/agent/tabledef"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -30,15 +31,15 @@ func (c *Cluster) dumpTables(ctx context.Context, s *server, w io.Writer, dump f
 func (c *Cluster) redefine(ctx context.Context, s *server, w io.Writer) error {
 	return c.aside(ctx, s, func(s *server) error {
 		columns := map[string][]sqlconn.Row{}
-		err := s.exec(ctx, compare.Settings+"; SET default_tmp_storage_engine=InnoDB /*!80013 , sql_require_primary_key=0 */")
+		err := s.Exec(ctx, compare.Settings+"; SET default_tmp_storage_engine=InnoDB /*!80013 , sql_require_primary_key=0 */")
 		if err != nil {
 			return err
 		}
-		err = s.each(ctx, func(r sqlconn.Row) {
+		err = s.Each(ctx, func(r sqlconn.Row) {
 			name := tableName(sqlconn.Row{"db": r["db"], "name": r["tbl"]})
 			columns[name] = append(columns[name], r)
 		}, tabledef.Columns+` WHERE (data_type='float' AND column_default RLIKE '[1-9]' OR INSTR(column_type, '?') OR INSTR(column_default, '?'))
-			AND table_schema `+userSchemas)
+			AND table_schema `+session.UserSchemas)
 		for name, list := range columns {
 			if err := s.redefineTable(ctx, w, name, list); err != nil {
 				return fmt.Errorf("read the definition of %q: %w", name, err)
@@ -49,13 +50,13 @@ func (c *Cluster) redefine(ctx context.Context, s *server, w io.Writer) error {
 }
 
 func (s *server) redefineTable(ctx context.Context, w io.Writer, name string, columns []sqlconn.Row) error {
-	shown, err := s.one(ctx, "SHOW CREATE TABLE "+name)
+	shown, err := s.One(ctx, "SHOW CREATE TABLE "+name)
 	create := tabledef.Fillable(shown["Create Table"])
 	if create == "" { // a view
 		return err
 	}
 	t := tabledef.Table{Database: columns[0]["db"], Name: columns[0]["tbl"], Query: func(ctx context.Context, query string) ([]sqlconn.Row, error) {
-		return comparer{s.session}.Query(ctx, query)
+		return s.Session.Query(ctx, query)
 	}}
 	for _, column := range columns {
 		if create, err = t.Correct(ctx, column, create); err != nil {
@@ -70,9 +71,9 @@ func (s *server) redefineTable(ctx context.Context, w io.Writer, name string, co
 // to read the databases that it names. The dump's accounts then replace these.
 func (s *server) writeDefiners(ctx context.Context, w io.Writer, login string) error {
 	var views []sqlconn.Row
-	databases, err1 := s.databases(ctx)
-	err2 := s.each(ctx, func(r sqlconn.Row) { views = append(views, r) },
-		"SELECT table_schema db, table_name name, definer definer, view_definition body FROM information_schema.views WHERE table_schema "+userSchemas)
+	databases, err1 := s.Databases(ctx)
+	err2 := s.Each(ctx, func(r sqlconn.Row) { views = append(views, r) },
+		"SELECT table_schema db, table_name name, definer definer, view_definition body FROM information_schema.views WHERE table_schema "+session.UserSchemas)
 	var text strings.Builder
 	for _, v := range views {
 		at := strings.LastIndexByte(v["definer"], '@')

@@ -17,7 +17,7 @@ import (
 const utc = "+00:00"
 
 // writeInZone writes a table's rows in the time zone in which a load computes their generated columns as they are stored.
-func (s *session) writeInZone(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
+func (s *server) writeInZone(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
 	zone, err := s.findZone(ctx, table)
 	switch {
 	case err != nil:
@@ -29,29 +29,29 @@ func (s *session) writeInZone(ctx context.Context, w io.Writer, table sqlconn.Ro
 	}
 	enter := func(zone string) error {
 		_, err := fmt.Fprintf(w, "SET time_zone=_utf8mb4 x'%x';\n", zone)
-		return errors.Join(err, s.exec(ctx, "SET time_zone=?", zone))
+		return errors.Join(err, s.Exec(ctx, "SET time_zone=?", zone))
 	}
 	return cmp.Or(enter(zone), s.writeTable(ctx, w, table, exact), enter(utc))
 }
 
 // findZone tries UTC, the server's zone, and then each offset. It returns "" if none fits.
-func (s *session) findZone(ctx context.Context, table sqlconn.Row) (found string, err error) {
+func (s *server) findZone(ctx context.Context, table sqlconn.Row) (found string, err error) {
 	var columns []sqlconn.Row
-	err = s.each(ctx, func(r sqlconn.Row) { columns = append(columns, r) }, `SELECT column_name name, data_type type, extra extra, generation_expression formula,
+	err = s.Each(ctx, func(r sqlconn.Row) { columns = append(columns, r) }, `SELECT column_name name, data_type type, extra extra, generation_expression formula,
 		@@global.time_zone zone FROM information_schema.columns WHERE table_schema=? AND table_name=?`, table["db"], table["name"])
-	tests := zoneTests(columns, s.version.Flavor == flavor.MySQL)
+	tests := zoneTests(columns, s.Version.Flavor == flavor.MySQL)
 	if tests == "" {
 		return utc, err
 	}
-	defer func() { err = errors.Join(err, s.exec(ctx, "SET time_zone=?", utc)) }()
+	defer func() { err = errors.Join(err, s.Exec(ctx, "SET time_zone=?", utc)) }()
 	zones := []string{utc, columns[0]["zone"]}
 	for offset := -12 * 3600; offset <= 13*3600; offset += 1800 {
 		zones = append(zones, time.Time{}.In(time.FixedZone("", offset)).Format("-07:00"))
 	}
 	for _, zone := range zones {
 		fits := true
-		err := errors.Join(s.exec(ctx, "SET time_zone=?", zone),
-			s.each(ctx, func(sqlconn.Row) { fits = false }, "SELECT 1 FROM "+tableName(table)+" WHERE NOT ("+tests+") LIMIT 1"))
+		err := errors.Join(s.Exec(ctx, "SET time_zone=?", zone),
+			s.Each(ctx, func(sqlconn.Row) { fits = false }, "SELECT 1 FROM "+tableName(table)+" WHERE NOT ("+tests+") LIMIT 1"))
 		if fits || err != nil {
 			return zone, err
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -35,9 +36,9 @@ type events struct {
 }
 
 func (s *server) readEvents(ctx context.Context) (e events, err error) {
-	r, err := s.one(ctx, "SELECT @@event_scheduler scheduler")
+	r, err := s.One(ctx, "SELECT @@event_scheduler scheduler")
 	if e.scheduler = r["scheduler"]; err == nil {
-		err = s.each(ctx, func(r sqlconn.Row) { e.rows = append(e.rows, r) }, s.dialect.listEvents())
+		err = s.Each(ctx, func(r sqlconn.Row) { e.rows = append(e.rows, r) }, s.dialect.listEvents())
 	}
 	if err != nil {
 		return e, fmt.Errorf("%s: list its events: %w", s.Name, err)
@@ -96,15 +97,15 @@ func (s *server) setEvent(ctx context.Context, e sqlconn.Row, status string) err
 	if host := strings.TrimPrefix(e["definer"][at:], "@"); host != "" { // a role has none
 		definer += "@" + sqlconn.QuoteName(host)
 	}
-	return s.dialect.alterEvent(context.WithoutCancel(ctx), s, e, "ALTER DEFINER="+definer+" EVENT "+eventName(e)+" "+s.spell(clause))
+	return s.dialect.alterEvent(context.WithoutCancel(ctx), s, e, "ALTER DEFINER="+definer+" EVENT "+eventName(e)+" "+s.Spell(clause))
 }
 
 func (mariaDB) alterEvent(ctx context.Context, s *server, e sqlconn.Row, statement string) error {
 	step := "change the event " + eventName(e)
-	if err := s.do(ctx, step, statement); err != nil {
+	if err := s.Do(ctx, step, statement); err != nil {
 		return err
 	}
-	return s.do(ctx, step, `UPDATE mysql.event SET modified=FROM_UNIXTIME(?), character_set_client=?, collation_connection=?, db_collation=?
+	return s.Do(ctx, step, `UPDATE mysql.event SET modified=FROM_UNIXTIME(?), character_set_client=?, collation_connection=?, db_collation=?
 		WHERE db=? AND name=?`, e.Uint("modified"), e["character_set_client"], e["collation_connection"], e["db_collation"], e["db"], e["name"])
 }
 
@@ -139,7 +140,7 @@ func (s *server) adoptEvents(ctx context.Context) (start bool) {
 		if r["status"] != eventParked {
 			continue
 		}
-		if e.scheduler == "ON" && s.exec(ctx, "SET GLOBAL event_scheduler=OFF") == nil {
+		if e.scheduler == "ON" && s.Exec(ctx, "SET GLOBAL event_scheduler=OFF") == nil {
 			e.scheduler = "OFF"
 		}
 		_ = s.setEvent(ctx, r, status)
@@ -155,9 +156,9 @@ func (c *Cluster) stopEvents(ctx context.Context, p *server, wasOpen bool) error
 			return err
 		}
 	}
-	r, err := p.one(ctx, "SELECT @@event_scheduler scheduler")
+	r, err := p.One(ctx, "SELECT @@event_scheduler scheduler")
 	if err == nil && r["scheduler"] == "ON" {
-		err = p.do(ctx, "stop the event scheduler", "SET GLOBAL event_scheduler=OFF")
+		err = p.Do(ctx, "stop the event scheduler", "SET GLOBAL event_scheduler=OFF")
 	}
 	if err != nil {
 		return err
@@ -169,12 +170,12 @@ var errEventRuns = errors.New("an event is still running (see SHOW PROCESSLIST)"
 
 // awaitEvents waits until s runs no event.
 func (s *server) awaitEvents(ctx context.Context, limit time.Duration) error {
-	err := poll(ctx, limit, func() (bool, error) {
-		r, err := s.one(ctx, `SELECT COUNT(*) n FROM information_schema.processlist WHERE user='event_scheduler' AND command<>'Daemon'
+	err := session.Poll(ctx, limit, func() (bool, error) {
+		r, err := s.One(ctx, `SELECT COUNT(*) n FROM information_schema.processlist WHERE user='event_scheduler' AND command<>'Daemon'
 			OR command='Connect' AND db IS NOT NULL AND user<>'system user' AND host NOT RLIKE ':[0-9]+$'`)
 		return r["n"] == "0", err
 	})
-	if errors.Is(err, errTooSlow) {
+	if errors.Is(err, session.ErrTooSlow) {
 		return errEventRuns
 	}
 	return err

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
 const (
@@ -31,7 +33,7 @@ func (c *Cluster) Failover(ctx context.Context, e Election) (Move, error) {
 		switch err := c.aside(probe, p, func(p *server) error { return p.replicate(probe, "commit", advanceHeartbeat, 1) }); {
 		case err == nil:
 			return c.finish(ctx, p)
-		case isRefusal(err):
+		case session.IsRefusal(err):
 			return Move{}, c.unseen(p, err)
 		}
 		if err := c.servers.strandAhead(ctx, p); err != nil && p.err == nil {
@@ -78,7 +80,7 @@ func (c *Cluster) replace(ctx context.Context, e Election, begin time.Time) (Mov
 	}
 	if err != nil {
 		listening.where(func(s *server) bool { return s.source.applying }).atOnce(func(s *server) {
-			_ = s.exec(context.WithoutCancel(ctx), s.spell("START SLAVE IO_THREAD")) // status shows one that stays stopped
+			_ = s.Exec(context.WithoutCancel(ctx), s.Spell("START SLAVE IO_THREAD")) // status shows one that stays stopped
 		})
 		return Move{}, err
 	}
@@ -108,7 +110,7 @@ func (c *Cluster) rehearse(ctx context.Context, e Election, listening servers) e
 	if err := next.control(ctx, "apply its relay log", "START SLAVE SQL_THREAD"); err != nil {
 		return err
 	}
-	if err := c.apply(ctx, next, next.reach(), forever); err != nil {
+	if err := c.apply(ctx, next, next.reach(), session.Forever); err != nil {
 		return fmt.Errorf("%w; %s", err, c.applyCure())
 	}
 	_, _, err = c.elect(ctx, e)
@@ -123,9 +125,9 @@ func (c *Cluster) applyCure() string {
 // fenced, the old primary can't finish a commit. A server that can't be fenced counts as down.
 func (s *server) fence(ctx context.Context) {
 	if !s.source.applying && !s.errant() {
-		_ = s.exec(ctx, s.spell("START SLAVE SQL_THREAD")) // applyRelayLog reports it, if this server wins
+		_ = s.Exec(ctx, s.Spell("START SLAVE SQL_THREAD")) // applyRelayLog reports it, if this server wins
 	}
-	if err := s.exec(ctx, s.spell("STOP SLAVE IO_THREAD")); err != nil {
+	if err := s.Exec(ctx, s.Spell("STOP SLAVE IO_THREAD")); err != nil {
 		s.drop(err)
 	}
 	_ = s.look(ctx) // the error is in s.err

@@ -3,6 +3,8 @@ package mariadb
 import (
 	"context"
 	"fmt"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
 // standIn returns a replica to promote in place of s, if the data of s is known to differ. Otherwise it returns nil.
@@ -49,11 +51,11 @@ func (c *Cluster) passToEqual(ctx context.Context, e Election, winner *server) *
 	err := c.applyRelayLog(ctx, equal)
 	if err == nil && equal.applied.Behind(winner.applied) > 0 {
 		if err = c.point(ctx, equal, winner); err == nil {
-			err = equal.receive(ctx, winner.applied, forever)
+			err = equal.receive(ctx, winner.applied, session.Forever)
 		}
 	}
 	if err == nil {
-		err = c.apply(ctx, equal, winner.applied, forever)
+		err = c.apply(ctx, equal, winner.applied, session.Forever)
 	}
 	if err != nil {
 		c.notify("%s takes over although its data differs, because %s can't catch up: %v", winner.Name, equal.Name, err)

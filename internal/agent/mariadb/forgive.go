@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
@@ -14,21 +15,21 @@ func (mariaDB) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 	ctx = context.WithoutCancel(ctx)
 	// With both threads stopped, START SLAVE would delete the relay log.
 	resume := s.source.io != "No" && (s.source.applying || s.source.sqlError != "")
-	if err := s.do(ctx, "stop applying", "STOP SLAVE SQL_THREAD"); err != nil {
+	if err := s.Do(ctx, "stop applying", "STOP SLAVE SQL_THREAD"); err != nil {
 		return err
 	}
-	r, err := s.one(ctx, "SELECT @@gtid_binlog_state state")
+	r, err := s.One(ctx, "SELECT @@gtid_binlog_state state")
 	if err == nil {
 		err = s.look(ctx)
 	}
 	if err == nil && s.written(s.history).String() == u.written.String() {
 		kept := append(slices.DeleteFunc(slices.Clone(s.history), func(g gtid.ID) bool { return slices.Contains(u.last, g) }), u.earlier...)
 		// The server finishes a compound statement even if we die.
-		err = s.do(ctx, "reset the binary log", "IF @@gtid_binlog_state=? THEN RESET MASTER; SET GLOBAL gtid_binlog_state=?; END IF",
+		err = s.Do(ctx, "reset the binary log", "IF @@gtid_binlog_state=? THEN RESET MASTER; SET GLOBAL gtid_binlog_state=?; END IF",
 			r["state"], kept.UpTo(gtid.Farthest(s.slavePos, kept)).String())
 	}
 	if resume {
-		_ = s.exec(ctx, "START SLAVE SQL_THREAD") // status shows one that stays stopped
+		_ = s.Exec(ctx, "START SLAVE SQL_THREAD") // status shows one that stays stopped
 	}
 	if err != nil {
 		return err
@@ -53,7 +54,7 @@ func (l servers) awaitReplicas(ctx context.Context, s *server) {
 	behind := l.usable().without(s).where(func(other *server) bool {
 		return other.source.applying && !other.broken() && other.reach().Behind(s.slavePos) == 0
 	})
-	_ = poll(ctx, pauseLimit, func() (bool, error) { // one that stays behind needs a clone if s is promoted
+	_ = session.Poll(ctx, pauseLimit, func() (bool, error) { // one that stays behind needs a clone if s is promoted
 		return !slices.ContainsFunc(behind, func(other *server) bool { return other.look(ctx) == nil && other.applied.Behind(s.slavePos) > 0 }), nil
 	})
 }
@@ -103,10 +104,10 @@ func (w *upkeepWatch) update(ctx context.Context, s *server) {
 		return
 	}
 	if !s.errant() {
-		s.together(ctx, &s.polls.mark, func(ctx context.Context) {
-			short, cancel := context.WithTimeout(ctx, answerTimeout)
+		s.Batch(ctx, &s.polls.mark, func(ctx context.Context) {
+			short, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 			defer cancel()
-			if r, err := s.one(short, s.spell("SHOW MASTER STATUS")); err == nil && s.look(ctx) == nil && !s.errant() {
+			if r, err := s.One(short, s.Spell("SHOW MASTER STATUS")); err == nil && s.look(ctx) == nil && !s.errant() {
 				*w = upkeepWatch{mark: logMark{r["File"], r.Uint("Position"), s.history}}
 			}
 		})

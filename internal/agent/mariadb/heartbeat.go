@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/net/flavor"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
@@ -22,13 +24,13 @@ const (
 // beat advances the heartbeat while the local server is the primary, until ctx ends. A commit may block while it waits
 // for a replica. beat sets no timeout for it, because each abandoned commit would keep a connection open on the server.
 func (c *Cluster) beat(ctx context.Context) {
-	db, err := openDB("unix", c.config.Socket, heartbeatAccount, c.secret.password(heartbeatAccount))
+	db, err := session.OpenPool("unix", c.config.Socket, heartbeatAccount, c.secret.password(heartbeatAccount))
 	if err != nil {
 		return
 	}
 	defer db.Close()
 	// The heartbeat's account can't log in while clients use up max_connections.
-	spare, err := openDB("tcp", netip.AddrPortFrom(c.self.Address, uint16(c.config.AdminPort)).String(), adminAccount, c.secret.password(adminAccount))
+	spare, err := session.OpenPool("tcp", netip.AddrPortFrom(c.self.Address, uint16(c.config.AdminPort)).String(), adminAccount, c.secret.password(adminAccount))
 	if err != nil {
 		return
 	}
@@ -43,29 +45,28 @@ func (c *Cluster) beat(ctx context.Context) {
 	}
 }
 
-// A heart knows the local server's dialect from one error to the next. Only a restart can change it.
-type heart struct{ dialect dialect }
+// A heart remembers the local server's version until the next error. Only a restart can change the version.
+type heart struct{ version flavor.Version }
 
 func (h *heart) beat(ctx context.Context, db *sql.DB, passed time.Duration) (err error) {
 	defer func() {
 		if err != nil {
-			h.dialect = nil
+			h.version = flavor.Version{}
 		}
 	}()
-	if h.dialect == nil {
+	if h.version.Flavor == "" {
 		var version string
 		if err := db.QueryRowContext(ctx, "SELECT @@version").Scan(&version); err != nil {
 			return err
 		}
-		if h.dialect, _, err = chooseDialect(version); err != nil {
+		if h.version, err = session.ParseVersion(version); err != nil {
 			return err
 		}
 	}
-	d := h.dialect
 	var may bool
-	if err := db.QueryRowContext(ctx, d.spell(mayBeat)).Scan(&may); err != nil || !may {
+	if err := db.QueryRowContext(ctx, session.Spell(h.version, mayBeat)).Scan(&may); err != nil || !may {
 		return err
 	}
-	_, err = db.ExecContext(ctx, d.spell("SET autocommit=1; "+advanceHeartbeat+" AND @@read_only IN ('0', 'OFF')"), passed.Milliseconds())
+	_, err = db.ExecContext(ctx, session.Spell(h.version, "SET autocommit=1; "+advanceHeartbeat+" AND @@read_only IN ('0', 'OFF')"), passed.Milliseconds())
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 )
 
@@ -36,23 +37,23 @@ func readDrainTimeout(l *keyword.Line) (time.Duration, error) {
 // holdClients has the directors make new connections to the primary s wait, and lets the open ones end for up to timeout.
 // The primary takes writes meanwhile. The hold lasts until release is called, also after an error, or until the session ends.
 func (s *server) holdClients(ctx context.Context, timeout time.Duration) (release func(), err error) {
-	release = func() { _ = s.exec(context.WithoutCancel(ctx), "DO RELEASE_LOCK("+holdLock+")") } // or the session has ended
+	release = func() { _ = s.Exec(context.WithoutCancel(ctx), "DO RELEASE_LOCK("+holdLock+")") } // or the session has ended
 	open := func() ([]string, error) {
-		return s.column(ctx, "id", fmt.Sprintf("SELECT id FROM information_schema.processlist WHERE time <= %d AND IS_USED_LOCK(%s) = id",
+		return s.Column(ctx, "id", fmt.Sprintf("SELECT id FROM information_schema.processlist WHERE time <= %d AND IS_USED_LOCK(%s) = id",
 			int(confirmTimeout.Seconds()), openLock))
 	}
 	checks, err := open()
 	if err != nil || len(checks) == 0 { // without a director that holds them, new clients would keep coming
 		return release, err
 	}
-	if err := s.do(ctx, "hold new connections", "DO GET_LOCK("+holdLock+", 0)"); err != nil {
+	if err := s.Do(ctx, "hold new connections", "DO GET_LOCK("+holdLock+", 0)"); err != nil {
 		return release, err
 	}
-	err = poll(ctx, confirmTimeout, func() (bool, error) {
+	err = session.Poll(ctx, confirmTimeout, func() (bool, error) {
 		left, err := open()
 		return len(left) == 0, err
 	})
-	if err == nil || errors.Is(err, errTooSlow) {
+	if err == nil || errors.Is(err, session.ErrTooSlow) {
 		err = s.awaitClients(ctx, timeout, checks)
 	}
 	return release, err
@@ -61,11 +62,11 @@ func (s *server) holdClients(ctx context.Context, timeout time.Duration) (releas
 // awaitClients waits up to timeout for the applications' sessions to end. It ignores the sessions with the given IDs, and any
 // that has been idle for longer than timeout, such as the spare connections of a pool.
 func (s *server) awaitClients(ctx context.Context, timeout time.Duration, except []string) error {
-	err := poll(ctx, timeout, func() (bool, error) {
-		ids, err := s.column(ctx, "id", fmt.Sprintf(s.spell("SELECT id FROM %s AND (command <> 'Sleep' OR time_ms <= %d)"), clients, timeout.Milliseconds()))
+	err := session.Poll(ctx, timeout, func() (bool, error) {
+		ids, err := s.Column(ctx, "id", fmt.Sprintf(s.Spell("SELECT id FROM %s AND (command <> 'Sleep' OR time_ms <= %d)"), clients, timeout.Milliseconds()))
 		return !slices.ContainsFunc(ids, func(id string) bool { return !slices.Contains(except, id) }), err
 	})
-	if errors.Is(err, errTooSlow) {
+	if errors.Is(err, session.ErrTooSlow) {
 		return nil
 	}
 	return err

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
-	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
@@ -36,10 +36,10 @@ func (c *Cluster) copyPrimary(ctx context.Context, p *server, to spool) (i image
 
 // scope returns what a comparison of the given servers covers.
 func (c *Cluster) scope(ctx context.Context, l servers) (compare.Scope, error) {
-	login, err := c.self.one(ctx, "SELECT CURRENT_USER() name")
+	login, err := c.self.One(ctx, "SELECT CURRENT_USER() name")
 	return compare.Scope{
-		MySQL: c.self.uuid != "", Schemas: userSchemas, Login: login["name"], Start: time.Now(), Skip: c.config.skips,
-		Mixed: slices.ContainsFunc(l, func(s *server) bool { return s.version.Series() != l[0].version.Series() }),
+		MySQL: c.self.uuid != "", Schemas: session.UserSchemas, Login: login["name"], Start: time.Now(), Skip: c.config.skips,
+		Mixed: slices.ContainsFunc(l, func(s *server) bool { return s.Version.Series() != l[0].Version.Series() }),
 	}, err
 }
 
@@ -54,9 +54,9 @@ func (c *Cluster) checkCopy(ctx context.Context, m *compare.Manifest) error {
 	c.meter.Begin("comparing the copy", 0, "tables")
 	return c.aside(ctx, c.self, func(s *server) error {
 		var found []compare.Finding
-		err := s.exec(ctx, compare.Settings)
+		err := s.Exec(ctx, compare.Settings)
 		if err == nil {
-			found, err = m.Check(ctx, comparer{s.session}, c.meter.Set)
+			found, err = m.Check(ctx, s.Session, c.meter.Set)
 		}
 		if err != nil {
 			return fmt.Errorf("compare the copy: %w", err)
@@ -80,18 +80,3 @@ func summarize(found []compare.Finding, total int) string {
 	}
 	return strings.Join(texts, "; ")
 }
-
-// A comparer is a session as package compare needs it.
-type comparer struct{ *session }
-
-// scanLimit ends a query to a server that has frozen. A checksum of a large table takes long.
-const scanLimit = 12 * time.Hour
-
-func (c comparer) Query(ctx context.Context, query string, args ...any) (rows []sqlconn.Row, err error) {
-	ctx, cancel := context.WithTimeout(ctx, scanLimit)
-	defer cancel()
-	err = c.each(ctx, func(r sqlconn.Row) { rows = append(rows, r) }, query, args...)
-	return rows, err
-}
-
-func (c comparer) Exec(ctx context.Context, statements string) error { return c.exec(ctx, statements) }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
 // An inspection holds what Cluster.inspect and inspectSelf find beyond each server's basic state: problems, the hosts that
@@ -26,10 +28,10 @@ func (c *Cluster) inspect(ctx context.Context) {
 	if p == nil {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 	defer cancel()
 	var err error
-	p.together(ctx, &p.polls.primary, func(ctx context.Context) {
+	p.Batch(ctx, &p.polls.primary, func(ctx context.Context) {
 		if c.seen.ackers, err = c.observeAckers(ctx, p); err == nil {
 			c.seen.events, err = p.readEvents(ctx)
 		}
@@ -42,7 +44,7 @@ func (c *Cluster) inspect(ctx context.Context) {
 	}
 	c.seen.mismatched = c.self.mismatched(p)
 	if err != nil {
-		c.seen.problems = append(c.seen.problems, problem(p.Name, "FAILED", "see its error log", "does not list its replicas and events: %s", brief(err))...)
+		c.seen.problems = append(c.seen.problems, problem(p.Name, "FAILED", "see its error log", "does not list its replicas and events: %s", session.Brief(err))...)
 	}
 	c.trackStalls(time.Now(), p)
 }
@@ -53,9 +55,9 @@ func (c *Cluster) inspectSelf(ctx context.Context) {
 	s := c.self
 	c.upkeep.update(ctx, s)
 	if p := c.servers.primary(); s.usable() && p != nil && p != s {
-		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()
-		s.together(ctx, &s.polls.events, func(ctx context.Context) {
+		s.Batch(ctx, &s.polls.events, func(ctx context.Context) {
 			e, _ := s.readEvents(ctx) // the next round asks again
 			c.seen.runsEvents = len(e.named(eventEnabled)) > 0
 		})
@@ -98,7 +100,7 @@ func (c *Cluster) awaitStalls(ctx context.Context) {
 	}
 	c.trackStalls(time.Now(), p)
 	first := c.stalls
-	_ = poll(ctx, stallLimit, func() (bool, error) { // the next inspection has the result
+	_ = session.Poll(ctx, stallLimit, func() (bool, error) { // the next inspection has the result
 		return !slices.ContainsFunc(c.servers, func(s *server) bool {
 			st, ok := first[s.Name]
 			return ok && s.look(ctx) == nil && s.standsAt(st.reading)

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
@@ -27,7 +28,7 @@ type jobs struct {
 	running sync.WaitGroup
 
 	undo, verify, memory job
-	replicas             map[string]*session // our sessions with those that were replicating at the last look
+	replicas             map[string]*session.Session // our sessions with those that were replicating at the last look
 	memoryDue            atomic.Bool
 }
 
@@ -42,11 +43,11 @@ func (j *jobs) startDue(ctx context.Context, c *Cluster) {
 		j.start(ctx, c, &j.undo, "undo its unfinished clone", j.undoClone)
 	}
 	p, before := c.servers.writer(), j.replicas
-	if j.replicas = map[string]*session{}; p != c.self {
+	if j.replicas = map[string]*session.Session{}; p != c.self {
 		return
 	}
 	for _, s := range c.servers.where(func(s *server) bool { return s.checkApplies(p) == nil }) {
-		if j.replicas[s.Name] = s.session; before[s.Name] != s.session { // it may have restarted
+		if j.replicas[s.Name] = s.Session; before[s.Name] != s.Session { // it may have restarted
 			j.memoryDue.Store(true)
 		}
 	}
@@ -110,7 +111,7 @@ func (j *jobs) compareMemory(ctx context.Context, c *Cluster) error {
 		return errPrimaryMoved
 	}
 	j.memoryDue.Store(false)
-	tables, err := c.self.column(ctx, "name", memoryTables)
+	tables, err := c.self.Column(ctx, "name", memoryTables)
 	if len(tables) > 0 {
 		var result Comparison
 		result, err = c.Verify(ctx, VerifyOptions{Wait: DefaultVerifyWait, memory: tables})

@@ -57,5 +57,5 @@ func (c *Cluster) keepWriting(ctx context.Context, p *server) error {
 }
 
 func (s *server) unlock(ctx context.Context) error {
-	return s.do(ctx, "unlock", "DO RELEASE_ALL_LOCKS()")
+	return s.Do(ctx, "unlock", "DO RELEASE_ALL_LOCKS()")
 }

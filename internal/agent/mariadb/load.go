@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
@@ -39,7 +40,7 @@ func (c *Cluster) dropAndLoad(ctx context.Context, dump func(io.Writer) error, o
 	if err := s.rollBackPrepared(ctx); err != nil {
 		return err
 	}
-	databases, err := s.databases(ctx)
+	databases, err := s.Databases(ctx)
 	if err != nil {
 		return err
 	}
@@ -57,18 +58,18 @@ func (c *Cluster) dropAndLoad(ctx context.Context, dump func(io.Writer) error, o
 // dropDatabase leaves the database in place if its folder has other files, as from SELECT INTO OUTFILE. A dump replaces its tables.
 func (s *server) dropDatabase(ctx context.Context, name string) error {
 	const errNotEmpty = 1010
-	was, err := s.one(ctx, "SELECT default_collation_name c FROM information_schema.schemata WHERE schema_name=?", name)
+	was, err := s.One(ctx, "SELECT default_collation_name c FROM information_schema.schemata WHERE schema_name=?", name)
 	if err == nil {
-		err = s.do(ctx, "drop the old data", "SET foreign_key_checks=0; DROP DATABASE "+sqlconn.QuoteName(name))
+		err = s.Do(ctx, "drop the old data", "SET foreign_key_checks=0; DROP DATABASE "+sqlconn.QuoteName(name))
 	}
 	if sqlconn.IsError(err, errNotEmpty) {
-		return s.do(ctx, "keep the database", "ALTER DATABASE "+sqlconn.QuoteName(name)+" COLLATE "+sqlconn.QuoteName(was["c"]))
+		return s.Do(ctx, "keep the database", "ALTER DATABASE "+sqlconn.QuoteName(name)+" COLLATE "+sqlconn.QuoteName(was["c"]))
 	}
 	return err
 }
 
 func (mariaDB) readLogins(ctx context.Context, c *Cluster) (func(context.Context) error, error) {
-	account, err := c.self.one(ctx, "SELECT Host, User, Priv FROM mysql.global_priv WHERE CONCAT(User, '@', Host)=CURRENT_USER()")
+	account, err := c.self.One(ctx, "SELECT Host, User, Priv FROM mysql.global_priv WHERE CONCAT(User, '@', Host)=CURRENT_USER()")
 	if sqlconn.IsError(err, sqlconn.CodeNoTable) { // a load was killed
 		err = nil
 	}
@@ -78,11 +79,11 @@ func (mariaDB) readLogins(ctx context.Context, c *Cluster) (func(context.Context
 // lockedOut reports whether Drover can't log in with the loaded accounts. If so, it tells the operator that its account
 // keeps the old password.
 func (c *Cluster) lockedOut(ctx context.Context, account sqlconn.Row) bool {
-	session, _, err := c.config.dialLocal(ctx)
+	conn, _, err := c.config.dialLocal(ctx)
 	if err == nil {
-		session.close()
+		conn.Close()
 	}
-	if !isLoginError(err) || account == nil {
+	if !session.IsLoginError(err) || account == nil {
 		return false
 	}
 	c.notify("%s@%s keeps the password that it had on %s.", account["User"], account["Host"], c.self.Name)
@@ -93,13 +94,13 @@ func (c *Cluster) lockedOut(ctx context.Context, account sqlconn.Row) bool {
 // restores its login's old row of mysql.global_priv (account), and with it the old password.
 func (c *Cluster) loadAccounts(ctx context.Context, account sqlconn.Row) error {
 	s := c.self
-	if err := s.do(ctx, "load the accounts", "FLUSH LOCAL PRIVILEGES"); err != nil {
+	if err := s.Do(ctx, "load the accounts", "FLUSH LOCAL PRIVILEGES"); err != nil {
 		return err
 	}
 	if !c.lockedOut(ctx, account) {
 		return nil
 	}
-	return s.do(ctx, "keep the password of "+account["User"], "REPLACE INTO mysql.global_priv VALUES (?, ?, ?); FLUSH LOCAL PRIVILEGES",
+	return s.Do(ctx, "keep the password of "+account["User"], "REPLACE INTO mysql.global_priv VALUES (?, ?, ?); FLUSH LOCAL PRIVILEGES",
 		account["Host"], account["User"], account["Priv"])
 }
 
@@ -109,7 +110,7 @@ const readLoadLimits = "SELECT @@global.max_allowed_packet bytes, @@global.log_b
 // load runs the SQL that dump writes on the local server, outside the binary log.
 func (c *Cluster) load(ctx context.Context, dump func(io.Writer) error, options ...string) error {
 	c.meter.Begin("loading "+c.self.Name, 0, progress.Bytes)
-	limit, err := c.self.one(ctx, readLoadLimits)
+	limit, err := c.self.One(ctx, readLoadLimits)
 	if err != nil {
 		return err
 	}
@@ -119,10 +120,10 @@ func (c *Cluster) load(ctx context.Context, dump func(io.Writer) error, options 
 	// A row is longer as SQL than it was when the primary accepted it. MySQL refuses a function that is not declared
 	// deterministic, even in a session without the binary log. And a table may be too wide for an older row format.
 	const set = "SET GLOBAL max_allowed_packet=?, GLOBAL log_bin_trust_function_creators=?, GLOBAL innodb_default_row_format=?"
-	if err := c.self.do(ctx, "allow long rows and all functions", set, 1<<30, 1, "dynamic"); err != nil {
+	if err := c.self.Do(ctx, "allow long rows and all functions", set, 1<<30, 1, "dynamic"); err != nil {
 		return err
 	}
-	defer c.self.exec(context.WithoutCancel(ctx), set, limit.Uint("bytes"), limit.Uint("trust"), limit["format"]) //nolint:errcheck // a restart sets them back too
+	defer c.self.Exec(context.WithoutCancel(ctx), set, limit.Uint("bytes"), limit.Uint("trust"), limit["format"]) //nolint:errcheck // a restart sets them back too
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	r, w := io.Pipe()

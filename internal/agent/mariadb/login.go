@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
@@ -21,39 +22,34 @@ import (
 // A login is an account and its password.
 type login struct{ user, password string }
 
-// A loginError says that Drover has no login that the local server accepts.
-type loginError struct{ error }
-
-func (e loginError) Unwrap() error { return e.error }
-
 // dialLocal logs in to the local server, and returns the login that worked.
-func (c *Config) dialLocal(ctx context.Context) (*session, login, error) {
+func (c *Config) dialLocal(ctx context.Context) (*session.Session, login, error) {
 	l, err := c.configuredLogin(ctx)
 	if err != nil {
-		return nil, login{}, loginError{err}
+		return nil, login{}, session.LoginError{Err: err}
 	}
-	s, err := dial(ctx, "unix", c.Socket, l.user, l.password)
+	s, err := session.Dial(ctx, "unix", c.Socket, l.user, l.password)
 	if !sqlconn.IsDenied(err) {
 		return s, l, err
 	}
 	if c.DefaultsFile != "" && l.password == "" {
-		return nil, l, loginError{fmt.Errorf("log in to %s at %s: %w: expected a line password= below [client] in %s", c.Flavor(), c.Socket, err, c.DefaultsFile)}
+		return nil, l, session.LoginError{Err: fmt.Errorf("log in to %s at %s: %w: expected a line password= below [client] in %s", c.Flavor(), c.Socket, err, c.DefaultsFile)}
 	}
 	if file := cmp.Or(c.PasswordFile, c.DefaultsFile); file != "" {
-		return nil, l, loginError{fmt.Errorf("log in to %s at %s: %w: check the user, and the password in %s", c.Flavor(), c.Socket, err, file)}
+		return nil, l, session.LoginError{Err: fmt.Errorf("log in to %s at %s: %w: check the user, and the password in %s", c.Flavor(), c.Socket, err, file)}
 	}
 	advice := fmt.Sprintf("put the password into %s, or set password_file", clientFiles()[0])
 	for i, file := range clientFiles() {
 		switch l, err := readLogin(ctx, file, c.User); {
 		case err == nil && l.password != "":
-			if s, err := dial(ctx, "unix", c.Socket, l.user, l.password); err == nil || !sqlconn.IsDenied(err) && ctx.Err() == nil {
+			if s, err := session.Dial(ctx, "unix", c.Socket, l.user, l.password); err == nil || !sqlconn.IsDenied(err) && ctx.Err() == nil {
 				return s, l, err
 			}
 		case err != nil && i == 0 && !errors.Is(err, os.ErrNotExist):
 			advice = err.Error()
 		}
 	}
-	return nil, l, loginError{fmt.Errorf("log in to %s at %s: %w: %s", c.Flavor(), c.Socket, err, advice)}
+	return nil, l, session.LoginError{Err: fmt.Errorf("log in to %s at %s: %w: %s", c.Flavor(), c.Socket, err, advice)}
 }
 
 // clientFiles returns the option files in which administrators and Debian keep a MariaDB password. It defaults to
@@ -115,11 +111,11 @@ func (c *Cluster) clientOptions(ctx context.Context, s *server) (string, error) 
 	l := login{adminAccount, c.secret.password(adminAccount)}
 	where := fmt.Sprintf("protocol=tcp\nhost=%s\nport=%d", s.Address, c.config.AdminPort)
 	if s.Member == c.self.Member {
-		session, local, err := c.config.dialLocal(ctx)
+		conn, local, err := c.config.dialLocal(ctx)
 		if err != nil {
 			return "", err
 		}
-		session.close()
+		conn.Close()
 		l, where = local, "protocol=socket\nloose-ssl=0\nsocket="+optionValue(c.config.Socket)
 	}
 	if s.Member == c.self.Member || !c.self.verifies(s) {
@@ -143,11 +139,6 @@ func (c *Cluster) runClient(ctx context.Context, s *server, in io.Reader, out io
 	cmd.Env = append(os.Environ(), "MYSQL_TEST_LOGIN_FILE=/nonexistent") // or ~/.mylogin.cnf would override the options
 	cmd.ExtraFiles, cmd.Stdin, cmd.Stdout = []*os.File{file}, in, out
 	return run(cmd)
-}
-
-func isLoginError(err error) bool {
-	_, is := errors.AsType[loginError](err)
-	return is
 }
 
 // memoryFile returns an in-memory file (memfd) that holds text. It keeps a password off the disk and off the command

@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -96,7 +97,7 @@ func (m *mock) execute(statement string, logged bool) {
 		m.record.notes = notes{}
 	case has("INTO drover.notes") && m.record.notes != nil, has("DELETE FROM drover.notes"):
 		m.note(values["0"], values["1"])
-	case has(cloningMark):
+	case has(session.CloningMark):
 		m.cloning = has("CREATE")
 	case has("DROP DATABASE"):
 		m.record, m.marked, m.loaded = m.site.dumped, false, true

@@ -50,7 +50,7 @@ func (m *monitor) rest(ctx context.Context, s *server, ping bool) {
 		select {
 		case <-pings:
 			m.set(func() { m.asked = time.Now() })
-			if s.ping(ctx) == nil {
+			if s.Ping(ctx) == nil {
 				m.set(func() { m.asked = time.Time{} })
 				continue
 			}

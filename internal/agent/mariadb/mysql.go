@@ -5,51 +5,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // mySQL is the dialect of MySQL 8.0 and 8.4.
-type mySQL struct{ words *strings.Replacer }
-
-// mysqlWords are pairs of MariaDB's spelling and MySQL's.
-var mysqlWords = []string{
-	"START SLAVE", "START REPLICA", "STOP SLAVE", "STOP REPLICA", "RESET SLAVE", "RESET REPLICA",
-	"SHOW SLAVE STATUS", "SHOW REPLICA STATUS", "SHOW SLAVE HOSTS", "SHOW REPLICAS", "Server_id", "Server_Id",
-	"semi_sync_master", "semi_sync_source", "semi_sync_slave", "semi_sync_replica", "slave_skip_errors", "replica_skip_errors",
-	"GLOBAL read_only=1", "GLOBAL super_read_only=1", "@@read_only IN ('0', 'OFF')", "@@read_only=0",
-	"mysql.global_priv", "mysql.user", "information_schema.global_status", "performance_schema.global_status",
-	"max_statement_time", "max_execution_time", "time_ms", "time*1000", "MASTER_GTID_WAIT", "WAIT_FOR_EXECUTED_GTID_SET",
-}
-
-var (
-	mysql80 = mySQL{strings.NewReplacer(mysqlWords...)}
-	mysql84 = mySQL{strings.NewReplacer(slices.Concat(mysqlWords, []string{
-		"RESET MASTER", "RESET BINARY LOGS AND GTIDS", "SHOW MASTER STATUS", "SHOW BINARY LOG STATUS", "DISABLE ON SLAVE", "DISABLE ON REPLICA",
-	})...)}
-)
-
-func newMySQL(v flavor.Version) mySQL {
-	if v.AtLeast(8, 4, 0) {
-		return mysql84
-	}
-	return mysql80
-}
-
-func (m mySQL) spell(text string) string { return m.words.Replace(text) }
+type mySQL struct{}
 
 func (mySQL) confirmsAtShutdown() bool { return true }
 
 // errSourceBinlogGone is the number under which a MySQL replica reports its source's sqlconn.CodeBinlogGone.
 const errSourceBinlogGone = 13114
 
-func (mySQL) readFacts(ctx context.Context, s *session) (f facts, err error) {
-	r, err := s.replicaStatus(ctx)
+func (mySQL) readFacts(ctx context.Context, s *session.Session) (f facts, err error) {
+	r, err := s.ReplicaStatus(ctx)
 	if err != nil {
 		return facts{}, err
 	}
@@ -58,21 +31,21 @@ func (mySQL) readFacts(ctx context.Context, s *session) (f facts, err error) {
 		f.source.ioErrno = sqlconn.CodeBinlogGone
 	}
 	if strings.HasPrefix(f.source.sqlError, "Coordinator stopped") { // which says only that a worker has failed
-		worker, _ := s.one(ctx, "SELECT MAX(last_error_message) text FROM performance_schema.replication_applier_status_by_worker")
+		worker, _ := s.One(ctx, "SELECT MAX(last_error_message) text FROM performance_schema.replication_applier_status_by_worker")
 		f.source.sqlError = cmp.Or(worker["text"], f.source.sqlError)
 	}
 	const query = `SELECT @@global.server_id id, @@server_uuid uuid, @@read_only closed, @@super_read_only sealed, @@gtid_mode mode,
 		@@global.gtid_owned owned, @@global.gtid_purged purged, @@ssl_cert tls,
 		(SELECT COUNT(*) FROM information_schema.schemata WHERE schema_name=?) cloning`
-	v, err := s.one(ctx, query+", @@rpl_semi_sync_source_enabled semi, @@rpl_semi_sync_replica_enabled AND NOT "+withdrawn+" witness", cloningMark)
+	v, err := s.One(ctx, query+", @@rpl_semi_sync_source_enabled semi, @@rpl_semi_sync_replica_enabled AND NOT "+withdrawn+" witness", session.CloningMark)
 	if sqlconn.IsError(err, sqlconn.CodeUnknownVariable) { // init has yet to load the plugins
-		v, err = s.one(ctx, query, cloningMark)
+		v, err = s.One(ctx, query, session.CloningMark)
 	}
 	if err != nil {
 		return facts{}, err
 	}
 	// A commit moves from gtid_owned to gtid_executed, so this order misses none.
-	executed, err2 := s.executed(ctx)
+	executed, err2 := s.ExecutedGTIDs(ctx)
 	purged, err3 := gtid.Parse(v["purged"])
 	if err := errors.Join(err1, err2, err3, f.readSemiSync(ctx, s, v)); err != nil {
 		return facts{}, err
@@ -85,14 +58,6 @@ func (mySQL) readFacts(ctx context.Context, s *session) (f facts, err error) {
 		}
 	}
 	return f, f.setPosition(executed, v["owned"])
-}
-
-func (s *session) executed(ctx context.Context) (gtid.List, error) {
-	r, err := s.one(ctx, "SELECT @@global.gtid_executed executed")
-	if err != nil {
-		return nil, err
-	}
-	return gtid.Parse(r["executed"])
 }
 
 var ownerPattern = lazy.Compile(`#\d+`)
@@ -113,14 +78,14 @@ func (f *facts) setPosition(executed gtid.List, owned string) error {
 
 // override turns super_read_only off while job runs. read_only stays on. If turning it on again fails, the agent does that.
 func (mySQL) override(ctx context.Context, s *server, job func() error) error {
-	r, err := s.one(ctx, "SELECT @@super_read_only sealed")
+	r, err := s.One(ctx, "SELECT @@super_read_only sealed")
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.Name, err)
 	}
 	if r["sealed"] == "0" {
 		return job()
 	}
-	if err := s.do(ctx, "allow Drover to write", "SET GLOBAL super_read_only=0"); err != nil {
+	if err := s.Do(ctx, "allow Drover to write", "SET GLOBAL super_read_only=0"); err != nil {
 		return err
 	}
 	err = job()
@@ -130,7 +95,7 @@ func (mySQL) override(ctx context.Context, s *server, job func() error) error {
 
 func (mySQL) changeSource(ctx context.Context, c *Cluster, s, primary *server) error {
 	// A retry count of 0 means no limit. MySQL 8.4 gives up after ten attempts by default.
-	return s.do(ctx, "replicate from "+primary.Name, `CHANGE REPLICATION SOURCE TO source_host=?, source_port=?, source_user=?, source_password=?,
+	return s.Do(ctx, "replicate from "+primary.Name, `CHANGE REPLICATION SOURCE TO source_host=?, source_port=?, source_user=?, source_password=?,
 		source_auto_position=1, source_connect_retry=1, source_retry_count=0, source_heartbeat_period=1, source_ssl=?;
 		START REPLICA IO_THREAD`,
 		primary.Address.String(), c.config.AdminPort, replicaAccount, c.secret.password(replicaAccount), primary.encrypts)
@@ -151,12 +116,12 @@ func (mySQL) witnessStatement(on bool) string {
 func (m mySQL) startApplier(ctx context.Context, s *server) error { return m.resumeRelayLog(ctx, s) }
 
 func (mySQL) resumeRelayLog(ctx context.Context, s *server) error {
-	return s.do(ctx, "apply its relay log", "START REPLICA SQL_THREAD")
+	return s.Do(ctx, "apply its relay log", "START REPLICA SQL_THREAD")
 }
 
 // cycleSemiSync may leave semi-sync off if Drover dies. The primary's agent then turns it on, and no replica becomes a
 // witness before that.
 func (mySQL) cycleSemiSync(ctx context.Context, p *server) error {
-	return p.do(context.WithoutCancel(ctx), "free its commits",
+	return p.Do(context.WithoutCancel(ctx), "free its commits",
 		"SET GLOBAL rpl_semi_sync_source_enabled=0; DO SLEEP(0.01); SET GLOBAL rpl_semi_sync_source_enabled=1")
 }

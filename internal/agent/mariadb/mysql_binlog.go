@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -16,7 +17,7 @@ import (
 // scan calls visit with each event of the wanted transactions, apart from their GTID events. n counts those transactions
 // from 1. scan returns the files that it has read, or nil unless the binary logs of s have all the transactions, undamaged.
 func (mySQL) scan(ctx context.Context, s *server, wanted gtid.List, mark logMark, visit func(n int, event sqlconn.Row)) []string {
-	files, err := s.column(ctx, "Log_name", "SHOW BINARY LOGS")
+	files, err := s.Column(ctx, "Log_name", "SHOW BINARY LOGS")
 	if err != nil {
 		return nil
 	}
@@ -29,7 +30,7 @@ func (mySQL) scan(ctx context.Context, s *server, wanted gtid.List, mark logMark
 	}
 	n, selected := 0, false
 	for _, file := range files[first:] {
-		err := s.each(ctx, func(event sqlconn.Row) {
+		err := s.Each(ctx, func(event sqlconn.Row) {
 			switch kind := event["Event_type"]; {
 			case strings.HasPrefix(kind, "Gtid"):
 				_, name, _ := strings.Cut(strings.TrimSuffix(event["Info"], "'"), "'")
@@ -57,7 +58,7 @@ func (mySQL) scan(ctx context.Context, s *server, wanted gtid.List, mark logMark
 // lastLogBefore returns the index of the newest binary log that begins before all wanted transactions, or -1.
 func (s *server) lastLogBefore(ctx context.Context, files []string, wanted gtid.List) int {
 	for i, file := range slices.Backward(files) {
-		r, err := s.one(ctx, "SHOW BINLOG EVENTS IN ? LIMIT 1, 1", file)
+		r, err := s.One(ctx, "SHOW BINLOG EVENTS IN ? LIMIT 1, 1", file)
 		if err != nil || r["Event_type"] != "Previous_gtids" {
 			return -1
 		}
@@ -109,10 +110,10 @@ func (m mySQL) rewind(ctx context.Context, s *server, t tail, _ gtid.List) error
 // forget removes transactions from the history of s, whose SQL thread is stopped. MySQL can only empty the history and set
 // it again, so the database cloningMark guards the time in between.
 func (m mySQL) forget(ctx context.Context, s *server, own gtid.List) error {
-	if err := s.write(ctx, "reset the binary log", "CREATE DATABASE IF NOT EXISTS "+cloningMark); err != nil {
+	if err := s.write(ctx, "reset the binary log", "CREATE DATABASE IF NOT EXISTS "+session.CloningMark); err != nil {
 		return err
 	}
-	executed, err := s.executed(ctx)
+	executed, err := s.ExecutedGTIDs(ctx)
 	if err != nil {
 		return err
 	}
@@ -120,7 +121,7 @@ func (m mySQL) forget(ctx context.Context, s *server, own gtid.List) error {
 }
 
 func (m mySQL) setHistory(ctx context.Context, s *server, _, position gtid.List) error {
-	return s.write(ctx, "set its position", m.spell("RESET MASTER; SET GLOBAL gtid_purged=?; DROP DATABASE "+cloningMark), position.String())
+	return s.write(ctx, "set its position", s.Spell("RESET MASTER; SET GLOBAL gtid_purged=?; DROP DATABASE "+session.CloningMark), position.String())
 }
 
 func (m mySQL) findUpkeep(ctx context.Context, s, p *server, mark logMark) *upkeep {
@@ -139,7 +140,7 @@ func (m mySQL) findUpkeep(ctx context.Context, s, p *server, mark logMark) *upke
 
 func (m mySQL) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 	ctx, resume := context.WithoutCancel(ctx), s.source.applying
-	if err := s.do(ctx, "stop applying", "STOP REPLICA SQL_THREAD"); err != nil {
+	if err := s.Do(ctx, "stop applying", "STOP REPLICA SQL_THREAD"); err != nil {
 		return err
 	}
 	err := s.look(ctx)
@@ -148,7 +149,7 @@ func (m mySQL) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 		err = m.forget(ctx, s, u.last)
 	}
 	if resume && err == nil {
-		_ = s.exec(ctx, "START REPLICA SQL_THREAD") // status shows one that stays stopped
+		_ = s.Exec(ctx, "START REPLICA SQL_THREAD") // status shows one that stays stopped
 	}
 	if err != nil {
 		return err

@@ -46,10 +46,10 @@ func TestMySQLFindsItsOwnTransactions(t *testing.T) {
 			s.survey(ctx)
 			s.self.facts = l[2].facts
 			must.NoError(t, s.self.setPosition(set(t, "A:1-100,B:1-10,C:1-2"), ""))
-			found, err := mysql84.findTail(ctx, s.self, l[0].history)
+			found, err := mySQL{}.findTail(ctx, s.self, l[0].history)
 			must.NoError(t, err)
 			for _, u := range []*upkeep{
-				mysql84.findUpkeep(ctx, s.self, l[0], logMark{}), mysql84.findUpkeep(ctx, s.self, nil, logMark{file: "0", offset: firstEvent + 5}),
+				mySQL{}.findUpkeep(ctx, s.self, l[0], logMark{}), mySQL{}.findUpkeep(ctx, s.self, nil, logMark{file: "0", offset: firstEvent + 5}),
 			} {
 				if got := fmt.Sprint("save ", found.transactions, " from ", found.files, when(u != nil, ", or forgive")); got != c.want {
 					t.Errorf("%s: got %q, want %q", c.name, got, c.want)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
@@ -20,7 +21,7 @@ import (
 // leave MyISAM tables empty.
 
 func (mySQL) checkCopy(s, p *server) (bool, error) {
-	if ours, theirs := s.version.Series(), p.version.Series(); ours != theirs {
+	if ours, theirs := s.Version.Series(), p.Version.Series(); ours != theirs {
 		return false, fmt.Errorf("MySQL %s can't load a copy of %s, which runs %s: bring both to the same series first", ours, p.Name, theirs)
 	}
 	return false, needPrograms("install MySQL's client programs", "mysql", "mysqldump")
@@ -63,10 +64,10 @@ func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.W
 				return err
 			}
 			tables, err = c.snapshot(ctx, s, reader, i, func() (err error) {
-				if i.position, err = freezer.executed(ctx); err == nil {
-					databases, err = freezer.databases(ctx)
+				if i.position, err = freezer.ExecutedGTIDs(ctx); err == nil {
+					databases, err = freezer.Databases(ctx)
 				}
-				return errors.Join(err, freezer.do(ctx, "let commits go on", "UNLOCK TABLES"))
+				return errors.Join(err, freezer.Do(ctx, "let commits go on", "UNLOCK TABLES"))
 			})
 			return err
 		})
@@ -77,7 +78,7 @@ func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.W
 			return err
 		}
 		// With --routines, mysqldump fails on a database whose name has a quote or a backslash, even if it has none.
-		withRoutines, err := reader.column(ctx, "name", "SELECT DISTINCT routine_schema name FROM information_schema.routines WHERE routine_schema "+userSchemas)
+		withRoutines, err := reader.Column(ctx, "name", "SELECT DISTINCT routine_schema name FROM information_schema.routines WHERE routine_schema "+session.UserSchemas)
 		if err != nil {
 			return err
 		}
@@ -109,7 +110,7 @@ func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.W
 // checkKeysShown returns an error if s hides the primary keys that it has generated. A dump would then lack those columns.
 func (s *server) checkKeysShown(ctx context.Context) error {
 	const name = "show_gipk_in_create_table_and_information_schema"
-	v, err := s.variables(ctx, "SHOW GLOBAL VARIABLES LIKE '"+name+"'")
+	v, err := s.Variables(ctx, "SHOW GLOBAL VARIABLES LIKE '"+name+"'")
 	if v[name] == "OFF" {
 		return fmt.Errorf("%s hides generated primary keys from a copy: there, run SET GLOBAL %s=ON", s.Name, name)
 	}
@@ -123,27 +124,27 @@ var endOfBody = lazy.Compile(`(?m);?\s*(\*/ ?;;)$`)
 // freeze blocks all commits until UNLOCK TABLES, because MySQL does not report the position of a snapshot. It first waits
 // for long statements to end: all other statements would queue behind the lock while it waits for them.
 func (s *server) freeze(ctx context.Context) error {
-	err := poll(ctx, statementTimeout, func() (bool, error) {
-		r, err := s.one(ctx, `SELECT COUNT(*) n FROM information_schema.processlist
+	err := session.Poll(ctx, session.StatementTimeout, func() (bool, error) {
+		r, err := s.One(ctx, `SELECT COUNT(*) n FROM information_schema.processlist
 			WHERE command IN ('Query', 'Execute') AND time > 1 AND info IS NOT NULL AND state<>'User lock'`)
 		if err != nil || r["n"] != "0" {
 			return false, err
 		}
-		err = s.exec(ctx, "SET lock_wait_timeout=1; FLUSH TABLES WITH READ LOCK")
+		err = s.Exec(ctx, "SET lock_wait_timeout=1; FLUSH TABLES WITH READ LOCK")
 		if sqlconn.IsError(err, sqlconn.CodeLockWait) {
 			time.Sleep(time.Second) // for the statements that have queued
 			return false, nil
 		}
 		return true, err
 	})
-	if errors.Is(err, errTooSlow) {
+	if errors.Is(err, session.ErrTooSlow) {
 		return fmt.Errorf("%s: a long statement, LOCK TABLES or a waiting commit is in the way (see SHOW PROCESSLIST)", s.Name)
 	}
 	return err
 }
 
 // writeSystemTables writes the accounts as one transaction, so that an interrupted load locks nobody out.
-func (s *session) writeSystemTables(ctx context.Context, w io.Writer) error {
+func (s *server) writeSystemTables(ctx context.Context, w io.Writer) error {
 	if _, err := io.WriteString(w, "BEGIN;\n"); err != nil {
 		return err
 	}
@@ -168,7 +169,7 @@ func (mySQL) prepareClone(ctx context.Context, c *Cluster, position gtid.List) e
 	if len(lost) > 0 && slices.ContainsFunc(c.servers.without(s), func(other *server) bool {
 		return other.err != nil || other.holds().Behind(lost) < lost.Count()
 	}) {
-		r, err := s.one(ctx, "SELECT @@datadir folder")
+		r, err := s.One(ctx, "SELECT @@datadir folder")
 		if err != nil {
 			return err
 		}
@@ -180,24 +181,24 @@ func (mySQL) prepareClone(ctx context.Context, c *Cluster, position gtid.List) e
 		}
 	}
 	// A dump creates its events enabled.
-	return s.do(ctx, "stop the event scheduler", "SET GLOBAL event_scheduler=IF(@@event_scheduler='ON', 'OFF', @@event_scheduler)")
+	return s.Do(ctx, "stop the event scheduler", "SET GLOBAL event_scheduler=IF(@@event_scheduler='ON', 'OFF', @@event_scheduler)")
 }
 
 // readLogins always keeps the password of debian-sys-maint, which Ubuntu's package has in a file on each machine.
 func (mySQL) readLogins(ctx context.Context, c *Cluster) (func(context.Context) error, error) {
 	s := c.self
 	var accounts []sqlconn.Row
-	err := s.each(ctx, func(r sqlconn.Row) { accounts = append(accounts, r) }, `SELECT Host, User, plugin, HEX(authentication_string) hash,
+	err := s.Each(ctx, func(r sqlconn.Row) { accounts = append(accounts, r) }, `SELECT Host, User, plugin, HEX(authentication_string) hash,
 		CONCAT(User, '@', Host)=CURRENT_USER() ours FROM mysql.user HAVING ours OR User='debian-sys-maint'`)
 	return func(ctx context.Context) error {
-		if err := s.do(ctx, "load the accounts", "FLUSH LOCAL PRIVILEGES"); err != nil {
+		if err := s.Do(ctx, "load the accounts", "FLUSH LOCAL PRIVILEGES"); err != nil {
 			return err
 		}
 		for _, a := range accounts {
 			if a["User"] != "debian-sys-maint" && !c.lockedOut(ctx, a) {
 				continue
 			}
-			err := s.do(ctx, "keep the password of "+a["User"], `UPDATE mysql.user SET plugin=?, authentication_string=UNHEX(?)
+			err := s.Do(ctx, "keep the password of "+a["User"], `UPDATE mysql.user SET plugin=?, authentication_string=UNHEX(?)
 				WHERE Host=? AND User=?; FLUSH LOCAL PRIVILEGES`, a["plugin"], a["hash"], a["Host"], a["User"])
 			if err != nil {
 				return err

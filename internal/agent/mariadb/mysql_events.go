@@ -17,7 +17,7 @@ func (mySQL) listEvents() string {
 // alterEvent gives the session the event's own settings, because MySQL's table of events can't be updated afterwards.
 func (m mySQL) alterEvent(ctx context.Context, s *server, e sqlconn.Row, statement string) error {
 	step := "change the event " + eventName(e)
-	r, err := s.one(ctx, "SELECT HEX(CONVERT(? USING "+sqlconn.QuoteName(e["character_set_client"])+")) text", statement)
+	r, err := s.One(ctx, "SELECT HEX(CONVERT(? USING "+sqlconn.QuoteName(e["character_set_client"])+")) text", statement)
 	if err != nil {
 		return fmt.Errorf("%s: %s: %w", s.Name, step, err)
 	}
@@ -26,13 +26,13 @@ func (m mySQL) alterEvent(ctx context.Context, s *server, e sqlconn.Row, stateme
 		return err
 	}
 	return m.override(ctx, s, func() error {
-		err := s.do(ctx, step, "SET character_set_client=?, collation_connection=?, sql_mode=?, timestamp=?",
+		err := s.Do(ctx, step, "SET character_set_client=?, collation_connection=?, sql_mode=?, timestamp=?",
 			e["character_set_client"], e["collation_connection"], e["sql_mode"], e.Uint("modified"))
 		if err == nil {
-			err = s.do(ctx, step, string(text))
+			err = s.Do(ctx, step, string(text))
 		}
-		if reset := s.do(ctx, step, "SET NAMES utf8mb4, sql_mode='', timestamp=DEFAULT"); reset != nil {
-			s.close() // nothing else may run with those settings
+		if reset := s.Do(ctx, step, "SET NAMES utf8mb4, sql_mode='', timestamp=DEFAULT"); reset != nil {
+			s.Close() // nothing else may run with those settings
 			return reset
 		}
 		return err

@@ -3,6 +3,8 @@ package mariadb
 import (
 	"context"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
 // dropPartial kills the applier's coordinator. STOP REPLICA would wait a minute for the rest of the transaction (MySQL's bug
@@ -11,16 +13,16 @@ func (mySQL) dropPartial(ctx context.Context, s *server) error {
 	if partial, err := s.awaitPartial(ctx); !partial || err != nil {
 		return err
 	}
-	return poll(ctx, statementTimeout, func() (bool, error) {
-		r, err := s.replicaStatus(ctx)
+	return session.Poll(ctx, session.StatementTimeout, func() (bool, error) {
+		r, err := s.ReplicaStatus(ctx)
 		if err != nil || r["Slave_SQL_Running"] != "Yes" {
 			return true, err
 		}
-		r, err = s.one(ctx, "SELECT id id FROM information_schema.processlist WHERE user='system user' AND state LIKE ?", "%"+relayLogRead+"%")
+		r, err = s.One(ctx, "SELECT id id FROM information_schema.processlist WHERE user='system user' AND state LIKE ?", "%"+relayLogRead+"%")
 		if r == nil {
 			return false, err
 		}
-		return s.exec(ctx, "KILL ?", r.Uint("id")) != nil, nil // then it has ended, or STOP REPLICA must do
+		return s.Exec(ctx, "KILL ?", r.Uint("id")) != nil, nil // then it has ended, or STOP REPLICA must do
 	})
 }
 
@@ -30,15 +32,15 @@ const relayLogRead = "has read all relay log"
 // awaitPartial reports whether the applier of a disconnected replica has done all whole transactions, but not the whole relay
 // log. It waits only for those that the workers already have, as STOP REPLICA would.
 func (s *server) awaitPartial(ctx context.Context) (partial bool, err error) {
-	err = poll(ctx, statementTimeout, func() (bool, error) {
-		r, err := s.replicaStatus(ctx)
+	err = session.Poll(ctx, session.StatementTimeout, func() (bool, error) {
+		r, err := s.ReplicaStatus(ctx)
 		switch {
 		case err != nil, r["Slave_SQL_Running"] != "Yes", r["Slave_IO_Running"] == "Yes", r["Exec_Master_Log_Pos"] == r["Read_Master_Log_Pos"]:
 			return true, err
 		case r["Slave_IO_Running"] != "No":
-			return false, s.exec(ctx, "STOP REPLICA IO_THREAD")
+			return false, s.Exec(ctx, "STOP REPLICA IO_THREAD")
 		}
-		whole, err := s.one(ctx, "SELECT GTID_SUBSET(?, @@global.gtid_executed) applied", r["Retrieved_Gtid_Set"])
+		whole, err := s.One(ctx, "SELECT GTID_SUBSET(?, @@global.gtid_executed) applied", r["Retrieved_Gtid_Set"])
 		partial = whole["applied"] == "1"
 		return partial || !strings.Contains(r["Slave_SQL_Running_State"], relayLogRead), err
 	})

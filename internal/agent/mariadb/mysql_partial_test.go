@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/net/sqlconn/sqltest"
 	"github.com/drover-lvs/drover/test/must"
@@ -68,7 +69,7 @@ func answering(t *testing.T, answer func(query string) []sqlconn.Row) *server {
 			sqltest.Serve(conn, new(atomic.Int32), func(query string) ([]sqlconn.Row, error) { return answer(query), nil })
 		}
 	}()
-	s := must.Get(dial(t.Context(), "unix", listener.Addr().String(), "root", ""))
-	t.Cleanup(s.close)
-	return &server{session: s}
+	s := must.Get(session.Dial(t.Context(), "unix", listener.Addr().String(), "root", ""))
+	t.Cleanup(s.Close)
+	return &server{Session: s, dialect: chooseDialect(s.Version.Flavor)}
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -68,7 +69,7 @@ func (mySQL) hazards() []hazard {
 func (m mySQL) checkServer(ctx context.Context, s *server, now sqlconn.Row) error {
 	for _, plugin := range []string{"rpl_semi_sync_master", "rpl_semi_sync_slave"} {
 		if _, loaded := now[plugin+"_enabled"]; loaded {
-			return fmt.Errorf("the old plugin %s is loaded: uninstall it and remove its settings; init loads %s", plugin, m.spell(plugin))
+			return fmt.Errorf("the old plugin %s is loaded: uninstall it and remove its settings; init loads %s", plugin, s.Spell(plugin))
 		}
 	}
 	if now["group_replication_group_name"] != "" {
@@ -85,7 +86,7 @@ func (m mySQL) checkServer(ctx context.Context, s *server, now sqlconn.Row) erro
 }
 
 func (mySQL) overridden(ctx context.Context, s *server) ([]string, error) {
-	return s.column(ctx, "name", `SELECT variable_name name FROM performance_schema.persisted_variables
+	return s.Column(ctx, "name", `SELECT variable_name name FROM performance_schema.persisted_variables
 		WHERE variable_name IN ('read_only', 'super_read_only', 'rpl_semi_sync_source_enabled', 'rpl_semi_sync_replica_enabled', 'event_scheduler')`)
 }
 
@@ -93,7 +94,7 @@ func (mySQL) overridden(ctx context.Context, s *server) ([]string, error) {
 // its filters, so the options count too.
 func (s *server) checkChannels(ctx context.Context, now sqlconn.Row) error {
 	var channels []sqlconn.Row
-	if err := s.each(ctx, func(r sqlconn.Row) { channels = append(channels, r) }, "SHOW REPLICA STATUS"); err != nil {
+	if err := s.Each(ctx, func(r sqlconn.Row) { channels = append(channels, r) }, "SHOW REPLICA STATUS"); err != nil {
 		return fmt.Errorf("%s: list its channels: %w", s.Name, err)
 	}
 	if i := slices.IndexFunc(channels, func(r sqlconn.Row) bool { return r["Channel_Name"] != "" }); i >= 0 {
@@ -119,7 +120,7 @@ func (m mySQL) createAccounts(ctx context.Context, c *Cluster) error {
 			step := "create the account " + a.user
 			const login = " ?@? IDENTIFIED WITH mysql_native_password AS ? PASSWORD EXPIRE NEVER PASSWORD HISTORY 0 PASSWORD REUSE INTERVAL 0 DAY"
 			for _, verb := range []string{"CREATE USER IF NOT EXISTS", "ALTER USER"} {
-				if err := s.do(ctx, step, verb+login, a.user, a.host, c.secret.hash(a.user)); err != nil {
+				if err := s.Do(ctx, step, verb+login, a.user, a.host, c.secret.hash(a.user)); err != nil {
 					return err
 				}
 			}
@@ -127,7 +128,7 @@ func (m mySQL) createAccounts(ctx context.Context, c *Cluster) error {
 				a.grants = slices.Concat(a.grants, []string{"SERVICE_CONNECTION_ADMIN ON *.*"}) // for the admin port
 			}
 			for _, grant := range a.grants {
-				if err := s.do(ctx, step, "GRANT "+grant+" TO ?@?", a.user, a.host); err != nil {
+				if err := s.Do(ctx, step, "GRANT "+grant+" TO ?@?", a.user, a.host); err != nil {
 					return err
 				}
 			}
@@ -145,11 +146,11 @@ func (s *server) awaitsGTIDs() bool { return s.anonymous && s.source.host != "" 
 func (c *Cluster) acceptGTIDs(ctx context.Context, p *server) error {
 	s := c.self
 	c.meter.Begin(s.Name+" is catching up", 0, "")
-	if err := s.do(ctx, "accept GTIDs", "STOP REPLICA IO_THREAD; SET GLOBAL gtid_mode=IF(@@gtid_mode='OFF', 'OFF_PERMISSIVE', @@gtid_mode); START REPLICA"); err != nil {
+	if err := s.Do(ctx, "accept GTIDs", "STOP REPLICA IO_THREAD; SET GLOBAL gtid_mode=IF(@@gtid_mode='OFF', 'OFF_PERMISSIVE', @@gtid_mode); START REPLICA"); err != nil {
 		return err
 	}
 	connected := time.Now()
-	err := poll(ctx, forever, func() (bool, error) {
+	err := session.Poll(ctx, session.Forever, func() (bool, error) {
 		switch err := s.look(ctx); {
 		case err != nil || s.record.epoch == p.record.epoch:
 			return true, err

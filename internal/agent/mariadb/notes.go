@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -28,9 +29,9 @@ const (
 // notes holds a server's rows of drover.notes, by name. It is nil if the table does not exist.
 type notes map[string]string
 
-func readNotes(ctx context.Context, s *session) (notes, error) {
+func readNotes(ctx context.Context, s *session.Session) (notes, error) {
 	all := notes{}
-	err := s.each(ctx, func(r sqlconn.Row) { all[r["name"]] = r["value"] }, "SELECT name, value FROM drover.notes")
+	err := s.Each(ctx, func(r sqlconn.Row) { all[r["name"]] = r["value"] }, "SELECT name, value FROM drover.notes")
 	if sqlconn.IsMissingTable(err) {
 		return nil, nil
 	}
@@ -64,12 +65,12 @@ func (c *Cluster) writeNote(ctx context.Context, p *server, name string, value a
 		statements += createNotes + "; "
 	}
 	err := c.aside(ctx, p, func(p *server) error {
-		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()
 		return p.replicate(ctx, "write the note "+name, statements+"REPLACE INTO drover.notes VALUES (?, ?)", name, encode(value))
 	})
 	if errors.Is(err, context.DeadlineExceeded) || sqlconn.IsError(err, sqlconn.CodeLockWait) {
-		return fmt.Errorf("%s: write the note %s: %w", p.Name, name, errTooSlow)
+		return fmt.Errorf("%s: write the note %s: %w", p.Name, name, session.ErrTooSlow)
 	}
 	if err != nil {
 		return err

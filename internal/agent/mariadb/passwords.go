@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
@@ -35,7 +36,7 @@ type passwordChange struct {
 // passwordChanges compares Drover's accounts on s with the secrets. It includes those of servers that are no longer listed.
 func (s *server) passwordChanges(ctx context.Context, accepted []secret) (list []passwordChange, err error) {
 	set := func(l []string) []string { return slices.Compact(slices.Sorted(slices.Values(l))) }
-	err = s.each(ctx, func(r sqlconn.Row) {
+	err = s.Each(ctx, func(r sqlconn.Row) {
 		c := passwordChange{user: r["user"], host: r["host"], have: hashPattern.FindAllString(r["hashes"], -1)}
 		for _, value := range accepted {
 			c.want = append(c.want, value.hash(c.user))
@@ -54,7 +55,7 @@ func (mariaDB) listPasswords() string {
 func (mariaDB) setPasswords(ctx context.Context, s *server, user, host string, _, want []string) error {
 	ways := "mysql_native_password USING '" + strings.Join(want, "' OR mysql_native_password USING '") + "'"
 	return s.allowHashes(ctx, func(ctx context.Context) error {
-		return s.do(ctx, "change the password of "+user, "ALTER USER ?@? IDENTIFIED VIA "+ways, user, host)
+		return s.Do(ctx, "change the password of "+user, "ALTER USER ?@? IDENTIFIED VIA "+ways, user, host)
 	})
 }
 
@@ -68,9 +69,9 @@ func (mariaDB) setSourcePassword(ctx context.Context, c *Cluster, s *server, pas
 		err = c.apply(ctx, s, s.reach(), relayLimit)
 	}
 	if err == nil {
-		err = s.do(ctx, "change replication's password", "STOP SLAVE; CHANGE MASTER TO master_password=?; START SLAVE", password)
+		err = s.Do(ctx, "change replication's password", "STOP SLAVE; CHANGE MASTER TO master_password=?; START SLAVE", password)
 	}
-	if errors.Is(err, errTooSlow) {
+	if errors.Is(err, session.ErrTooSlow) {
 		return fmt.Errorf("%w: %w", errLagging, err)
 	}
 	return err
@@ -96,5 +97,5 @@ func (mySQL) setPasswords(ctx context.Context, s *server, user, host string, hav
 
 // setSourcePassword keeps the relay log, because the applier runs.
 func (mySQL) setSourcePassword(ctx context.Context, _ *Cluster, s *server, password string) error {
-	return s.do(ctx, "change replication's password", "CHANGE REPLICATION SOURCE TO source_password=?; START REPLICA IO_THREAD", password)
+	return s.Do(ctx, "change replication's password", "CHANGE REPLICATION SOURCE TO source_password=?; START REPLICA IO_THREAD", password)
 }

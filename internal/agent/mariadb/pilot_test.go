@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
@@ -79,7 +80,7 @@ func TestOnlyAFailedRejoinBacksOff(t *testing.T) {
 	for a, want := range map[action]time.Duration{doFailover: time.Second, doRejoin: 4 * time.Second} {
 		r, now := retry{action: a}, time.Now()
 		for range 3 {
-			r.note(now, errTooSlow)
+			r.note(now, session.ErrTooSlow)
 		}
 		if r.allows(now.Add(want-1), a, 0) || !r.allows(now.Add(want), a, 0) {
 			t.Errorf("%s: the third pause is not %s", a, want)

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/flavor"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -41,7 +42,7 @@ func (c *Cluster) plan(ctx context.Context, o InitOptions, founding bool) (Plan,
 	if err := s.dialect.checkServer(ctx, s, now); err != nil {
 		return Plan{}, err
 	}
-	databases, err := s.databases(ctx)
+	databases, err := s.Databases(ctx)
 	if err != nil {
 		return Plan{}, err
 	}
@@ -83,9 +84,9 @@ func (c *Cluster) plan(ctx context.Context, o InitOptions, founding bool) (Plan,
 	if twoWay {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("After init, writes on %s no longer reach %s. Send none there, and run init there next.", s.source.host, s.Name))
 	}
-	if skipped := now[s.spell("slave_skip_errors")]; skipped != "OFF" && p.Primary != p.Server && !p.Clone {
+	if skipped := now[s.Spell("slave_skip_errors")]; skipped != "OFF" && p.Primary != p.Server && !p.Clone {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("With %s=%s, the data of %s may differ from the primary's; --clone replaces it.",
-			strings.ReplaceAll(s.spell("slave_skip_errors"), "_", "-"), skipped, s.Name))
+			strings.ReplaceAll(s.Spell("slave_skip_errors"), "_", "-"), skipped, s.Name))
 	}
 	if s.anonymous && p.Primary == p.Server && !empty {
 		p.Warnings = append(p.Warnings, "Init turns GTIDs on. Replicas without them stop receiving until you run init there.")
@@ -176,22 +177,15 @@ func (c *Cluster) checkReplica(ctx context.Context, clone bool) (skipNames bool,
 			return false, err
 		}
 	}
-	r, err := p.one(ctx, "SELECT @@skip_name_resolve skip")
+	r, err := p.One(ctx, "SELECT @@skip_name_resolve skip")
 	return r["skip"] == "1", err
-}
-
-// MariaDB lists a stray folder of its data directory, such as lost+found, with the prefix #mysql50#.
-const userSchemas = "NOT RLIKE '^(mysql|information_schema|performance_schema|sys|#mysql50#.*|" + cloningMark + ")$'"
-
-func (s *server) databases(ctx context.Context) ([]string, error) {
-	return s.column(ctx, "name", "SELECT schema_name name FROM information_schema.schemata WHERE schema_name "+userSchemas)
 }
 
 // A hazard is an unsafe condition that init can only warn about, with a query for the accounts or tables affected.
 type hazard struct{ text, query string }
 
 const unsafeTables = `SELECT CONCAT(table_schema, '.', table_name) name
-	FROM information_schema.tables WHERE engine NOT IN ('InnoDB', 'MEMORY') AND table_schema ` + userSchemas
+	FROM information_schema.tables WHERE engine NOT IN ('InnoDB', 'MEMORY') AND table_schema ` + session.UserSchemas
 
 var memoryHazard = hazard{"A replica that restarts loses the rows of these MEMORY tables, and then needs a clone; convert them to InnoDB", memoryTables}
 
@@ -205,7 +199,7 @@ func (mariaDB) hazards() []hazard {
 }
 
 func (s *server) warnings(ctx context.Context) (list []string, err error) {
-	logged, err := s.one(ctx, s.spell("SHOW MASTER STATUS"))
+	logged, err := s.One(ctx, s.Spell("SHOW MASTER STATUS"))
 	if err != nil {
 		return nil, err
 	}
@@ -213,7 +207,7 @@ func (s *server) warnings(ctx context.Context) (list []string, err error) {
 		return nil, fmt.Errorf("%s has binlog_do_db or binlog_ignore_db: remove it, a replica needs all data to take over", s.Name)
 	}
 	for _, h := range s.dialect.hazards() {
-		names, err := s.column(ctx, "name", h.query+" LIMIT 10")
+		names, err := s.Column(ctx, "name", h.query+" LIMIT 10")
 		if err != nil {
 			return nil, err
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 )
 
@@ -34,10 +35,10 @@ func (c *Cluster) Preflight(ctx context.Context, to string) (*Preflight, error) 
 	if err != nil {
 		return nil, err
 	}
-	r, err := old.one(ctx, `SELECT IFNULL(MAX(IF(command='Sleep', 0, time)), 0) longest,
+	r, err := old.One(ctx, `SELECT IFNULL(MAX(IF(command='Sleep', 0, time)), 0) longest,
 		IS_FREE_LOCK('drover_restore') free FROM `+clients)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %s", old.Name, brief(err))
+		return nil, fmt.Errorf("%s: %s", old.Name, session.Brief(err))
 	}
 	if r["free"] != "1" {
 		return nil, errors.New("a restore is writing to the primary: wait until it ends")

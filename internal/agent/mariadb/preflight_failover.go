@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
 )
@@ -21,7 +22,7 @@ func (c *Cluster) PreflightFailover(ctx context.Context, to string) (*wire.Failo
 	}
 	if p := c.servers.writer(); p != nil {
 		before := p.record.heartbeat
-		if poll(ctx, commitLimit, func() (bool, error) { err := p.look(ctx); return p.record.heartbeat != before, err }) == nil {
+		if session.Poll(ctx, commitLimit, func() (bool, error) { err := p.look(ctx); return p.record.heartbeat != before, err }) == nil {
 			return nil, fmt.Errorf("the primary %s works: move it with a switchover", p.Name)
 		}
 		p.drop(errCantCommit)

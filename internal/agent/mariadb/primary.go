@@ -5,14 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
 // open makes s writable as the primary. It turns semi-sync on if mode says that commits wait for a replica (notAlone), and
 // off otherwise.
 func (s *server) open(ctx context.Context, mode aloneMode) error {
-	statement := s.spell("SET GLOBAL rpl_semi_sync_slave_enabled=0, GLOBAL rpl_semi_sync_master_enabled=?, GLOBAL read_only=0")
+	statement := s.Spell("SET GLOBAL rpl_semi_sync_slave_enabled=0, GLOBAL rpl_semi_sync_master_enabled=?, GLOBAL read_only=0")
 	if s.writable {
-		return s.do(ctx, "allow writes", statement, mode == notAlone)
+		return s.Do(ctx, "allow writes", statement, mode == notAlone)
 	}
 	return s.allowWrites(ctx, statement, mode == notAlone)
 }
@@ -23,13 +25,13 @@ func (s *server) allowWrites(ctx context.Context, statement string, args ...any)
 	if s.adoptEvents(ctx) {
 		statement += "; SET GLOBAL event_scheduler=ON"
 	}
-	return s.do(ctx, "allow writes", statement, args...)
+	return s.Do(ctx, "allow writes", statement, args...)
 }
 
 // shut turns read_only on, which waits for the commits in progress. It fails with sqlconn.CodeLockWait if they don't end within
 // 2 seconds.
 func (s *server) shut(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second+answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Second+session.AnswerTimeout)
 	defer cancel()
 	return s.control(ctx, "stop writes", "SET lock_wait_timeout=2; SET GLOBAL read_only=1; SET lock_wait_timeout=30")
 }
@@ -40,9 +42,9 @@ const clients = `information_schema.processlist WHERE host LIKE '%:%' AND user N
 // dropClients kills the applications' sessions, whose open transactions would block replication. Call shut first:
 // killing a session that waits for a replica lets its commit through.
 func (s *server) dropClients(ctx context.Context) {
-	ids, _ := s.column(ctx, "id", "SELECT id FROM "+clients) // TCP keepalive ends those that we miss
+	ids, _ := s.Column(ctx, "id", "SELECT id FROM "+clients) // TCP keepalive ends those that we miss
 	for _, id := range ids {
-		_ = s.exec(ctx, "KILL CONNECTION "+id) // it may have left by itself
+		_ = s.Exec(ctx, "KILL CONNECTION "+id) // it may have left by itself
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -52,7 +53,7 @@ func (c *Cluster) primaryProblems(writes Writes, beating bool) []Problem {
 
 func (c *Cluster) serverProblems(s *server, line *ServerStatus) []Problem {
 	rejoin := "on " + s.Name + ", run: drover mariadb rejoin"
-	_, unsupported := errors.AsType[unsupportedError](s.err)
+	_, unsupported := errors.AsType[session.UnsupportedError](s.err)
 	switch {
 	case unsupported:
 		return problem(s.Name, "UNSUPPORTED", "install a version that fits", "can't be managed: %v", s.err)
@@ -60,7 +61,7 @@ func (c *Cluster) serverProblems(s *server, line *ServerStatus) []Problem {
 		return nil
 	case line.Role == RoleDown:
 		cure := fmt.Sprintf("start %s there and check port %d; a new server needs: drover mariadb init", c.Flavor(), c.config.AdminPort)
-		return problem(s.Name, "DOWN", cure, "can't be reached: %s", brief(s.err))
+		return problem(s.Name, "DOWN", cure, "can't be reached: %s", session.Brief(s.err))
 	case line.Role == RoleNew:
 		return problem(s.Name, "NEW", "on "+s.Name+", run: drover mariadb init", "is not set up")
 	case line.Role == RoleCloning:
@@ -115,8 +116,8 @@ func (c *Cluster) unsafeSettings(ctx context.Context) (list []Problem) {
 		for i, setting := range safety {
 			names[i] = setting.name
 		}
-		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
-		now, err := s.variables(ctx, "SHOW GLOBAL VARIABLES WHERE variable_name IN ('"+strings.Join(names, "', '")+"')")
+		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
+		now, err := s.Variables(ctx, "SHOW GLOBAL VARIABLES WHERE variable_name IN ('"+strings.Join(names, "', '")+"')")
 		persisted, _ := s.dialect.overridden(ctx, s) // the next status asks again
 		cancel()
 		for _, name := range persisted {

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/sys/process"
 )
 
@@ -56,9 +57,9 @@ func (c *Config) socketActivated(ctx context.Context) bool {
 // use.
 func (c *Cluster) checkPort(ctx context.Context) error {
 	address := netip.AddrPortFrom(c.self.Address, uint16(c.config.AdminPort)).String()
-	conn, err := (&net.Dialer{Timeout: answerTimeout}).DialContext(ctx, "tcp", address)
+	conn, err := (&net.Dialer{Timeout: session.AnswerTimeout}).DialContext(ctx, "tcp", address)
 	if err != nil {
-		return fmt.Errorf("%s does not listen on %s (%s)", c.Flavor(), address, brief(err))
+		return fmt.Errorf("%s does not listen on %s (%s)", c.Flavor(), address, session.Brief(err))
 	}
 	return conn.Close()
 }
@@ -88,7 +89,7 @@ func (c *Cluster) restartProcess(ctx context.Context) error {
 	if err := run(cmd); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		return fmt.Errorf("restart %s: %w", c.Flavor(), err)
 	}
-	_ = poll(ctx, startLimit, func() (bool, error) { // lockSelf says why it does not answer
+	_ = session.Poll(ctx, startLimit, func() (bool, error) { // lockSelf says why it does not answer
 		c.visit(ctx, c.self)
 		return c.self.err == nil, nil
 	})
@@ -124,7 +125,7 @@ func (c *Cluster) kill(ctx context.Context) error {
 	if err := p.Kill(); err != nil {
 		return fmt.Errorf("kill %s: %w", c.Flavor(), err)
 	}
-	return poll(ctx, startLimit, func() (bool, error) { return !process.Alive(pid, start), nil })
+	return session.Poll(ctx, startLimit, func() (bool, error) { return !process.Alive(pid, start), nil })
 }
 
 // listener returns the PID of the process that listens on the Unix socket at path.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -73,7 +74,7 @@ func (c *Cluster) claimOrNot(ctx context.Context, next *server, after uint64, mo
 	if !sqlconn.IsServerError(err) {
 		return err
 	}
-	if c.visit(ctx, next); next.err == nil && (servers{next}).lock(ctx, answerTimeout) == nil && next.usable() && !next.claims() {
+	if c.visit(ctx, next); next.err == nil && (servers{next}).lock(ctx, session.AnswerTimeout) == nil && next.usable() && !next.claims() {
 		return unclaimedError{err}
 	}
 	return err
@@ -94,7 +95,7 @@ func (c *Cluster) finish(ctx context.Context, p *server) (Move, error) {
 		if err := c.repoint(ctx, s, p); err != nil {
 			return move, err
 		}
-		if err := s.enlist(ctx, p.applied, statementTimeout); err != nil {
+		if err := s.enlist(ctx, p.applied, session.StatementTimeout); err != nil {
 			return move, err
 		}
 		move.Replicas = append(move.Replicas, s.Name)
@@ -142,5 +143,5 @@ func (c *Cluster) turn(ctx context.Context, s, next *server) error {
 			return err
 		}
 	}
-	return s.enlist(ctx, next.applied, statementTimeout)
+	return s.enlist(ctx, next.applied, session.StatementTimeout)
 }

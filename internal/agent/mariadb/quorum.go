@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
 	"github.com/drover-lvs/drover/internal/cluster/census"
@@ -170,7 +171,7 @@ func (c *Cluster) handOnTerms(ctx context.Context, p *server) {
 // endTerms deletes the note about terms on the primary p, after failover auto was turned off.
 func (c *Cluster) endTerms(ctx context.Context, p *server) error {
 	return c.aside(ctx, p, func(p *server) error {
-		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()
 		return p.replicate(ctx, "record that failover is manual", "DELETE FROM drover.notes WHERE name=?", termsNote)
 	})

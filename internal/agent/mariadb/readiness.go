@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
@@ -38,7 +39,7 @@ func (v *view) readiness() (why, cure string) {
 	case !p.protected():
 		return p.Name + " has no replica that has all commits", ""
 	}
-	if l := v.servers.where(func(s *server) bool { return isRefusal(s.err) || isRefusal(s.nextLogin) }); len(l) > 0 {
+	if l := v.servers.where(func(s *server) bool { return session.IsRefusal(s.err) || session.IsRefusal(s.nextLogin) }); len(l) > 0 {
 		return l[0].Name + " refuses the login", ""
 	}
 	if len(v.servers.witnesses(p)) < len(v.servers)-1 {

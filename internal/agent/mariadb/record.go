@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -42,8 +43,8 @@ const (
 	alonePlanned           // as alone, but the replicas have yet to leave
 )
 
-func readRecord(ctx context.Context, s *session) (record, error) {
-	r, err := s.one(ctx, "SELECT * FROM drover.state LEFT JOIN drover.heartbeat USING (id)")
+func readRecord(ctx context.Context, s *session.Session) (record, error) {
+	r, err := s.One(ctx, "SELECT * FROM drover.state LEFT JOIN drover.heartbeat USING (id)")
 	if sqlconn.IsMissingTable(err) {
 		return record{}, nil
 	}
@@ -51,7 +52,7 @@ func readRecord(ctx context.Context, s *session) (record, error) {
 		return record{}, err
 	}
 	if r.Uint("format") > recordFormat {
-		return record{}, unsupportedError{fmt.Errorf("a newer Drover manages this server (format %s): upgrade Drover here", r["format"])}
+		return record{}, session.UnsupportedError{Err: fmt.Errorf("a newer Drover manages this server (format %s): upgrade Drover here", r["format"])}
 	}
 	fork, err := gtid.Parse(r["fork"])
 	if err != nil {
@@ -71,7 +72,7 @@ func readRecord(ctx context.Context, s *session) (record, error) {
 func (s *server) replicate(ctx context.Context, step, statements string, args ...any) error {
 	err := s.write(ctx, step, "SET sql_log_bin=1; "+statements+"; SET sql_log_bin=0", args...)
 	if err != nil {
-		s.close() // nothing else may run with the log on
+		s.Close() // nothing else may run with the log on
 		s.err = err
 	}
 	return err

@@ -2,38 +2,17 @@ package mariadb
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
-	"github.com/go-sql-driver/mysql"
-
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// A refusedError is a running server's answer to a login: a wrong password, a locked account, too many connections.
-type refusedError struct{ error }
-
-func (e refusedError) Unwrap() error { return e.error }
-
-// markRefusal wraps the error of a login in a refusedError if it comes from a server that runs and is not shutting down.
-func markRefusal(err error) error {
-	answered := sqlconn.IsServerError(err)
-	plugin := errors.Is(err, mysql.ErrUnknownPlugin) || errors.Is(err, mysql.ErrCleartextPassword) || errors.Is(err, mysql.ErrOldPassword)
-	if plugin || answered && !sqlconn.IsError(err, sqlconn.CodeShutdown, sqlconn.CodeConnectionKilled) {
-		return refusedError{err}
-	}
-	return err
+func (l servers) refusing() servers {
+	return l.where(func(s *server) bool { return session.IsRefusal(s.err) })
 }
-
-// isRefusal reports whether err is about Drover's login or its privileges, and so says nothing about the server's health.
-func isRefusal(err error) bool {
-	_, refused := errors.AsType[refusedError](err)
-	return refused || isLoginError(err) || sqlconn.IsError(err, sqlconn.CodeDatabaseDenied, sqlconn.CodeTableDenied, sqlconn.CodeUserLimit, sqlconn.CodeNeedsPrivilege)
-}
-
-func (l servers) refusing() servers { return l.where(func(s *server) bool { return isRefusal(s.err) }) }
 
 // unseenPrimary returns a server that refuses the login and that the others take for the primary, or nil. If no other server
 // answers, any that refuses may be the primary.
@@ -64,7 +43,7 @@ func (c *Cluster) unseen(s *server, refusal error) error {
 
 func (c *Cluster) refusalCure(s *server, err error) string {
 	switch {
-	case isLoginError(err):
+	case session.IsLoginError(err):
 		return err.Error()
 	case sqlconn.IsDenied(err):
 		return c.loginCure(s)
@@ -83,7 +62,7 @@ func (c *Cluster) loginProblems() (list []Problem) {
 		if err == nil {
 			err = s.nextLogin
 		}
-		if isRefusal(err) {
+		if session.IsRefusal(err) {
 			list = append(list, problem(s.Name, refusedKind, c.refusalCure(s, err), "refuses the login")...)
 		}
 	}

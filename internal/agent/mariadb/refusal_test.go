@@ -3,27 +3,13 @@ package mariadb
 import (
 	"context"
 	"fmt"
-	"io"
 	"testing"
 	"time"
 
 	"github.com/go-sql-driver/mysql"
 
-	"github.com/drover-lvs/drover/internal/net/sqlconn"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
-
-func TestWhatIsARefusal(t *testing.T) {
-	number := func(n uint16) error { return &mysql.MySQLError{Number: n} }
-	for err, want := range map[error]string{ // at the login, and in a query
-		number(1129): "true false", number(1862): "true false", number(sqlconn.CodeNeedsPrivilege): "true true",
-		mysql.ErrUnknownPlugin: "true false", mysql.ErrCleartextPassword: "true false", mysql.ErrOldPassword: "true false",
-		number(sqlconn.CodeShutdown): "false false", io.EOF: "false false", loginError{io.EOF}: "true true",
-	} {
-		if got := fmt.Sprint(isRefusal(markRefusal(err)), isRefusal(err)); got != want {
-			t.Errorf("%v: got %s, want %s", err, got, want)
-		}
-	}
-}
 
 func TestRefusedLoginMovesNothing(t *testing.T) {
 	const refused = "error: db1 refuses the login, and may be taking writes: "
@@ -62,7 +48,7 @@ func TestAgentNoticesThatNewLoginsFail(t *testing.T) {
 
 func TestNoFailoverIsPromisedWithoutALogin(t *testing.T) {
 	v := ready(2, 1)
-	v.self.nextLogin = refusedError{io.EOF}
+	v.self.nextLogin = session.MarkRefusal(mysql.ErrUnknownPlugin)
 	if why, _ := v.readiness(); why != v.self.Name+" refuses the login" {
 		t.Errorf("got the reason %q", why)
 	}

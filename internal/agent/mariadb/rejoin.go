@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
 // Joined is the result of Rejoin.
@@ -30,7 +32,7 @@ func (c *Cluster) Rejoin(ctx context.Context, clone bool) (Joined, error) {
 	done, err := c.config.lockRejoin(ctx, 0)
 	if errors.Is(err, errBusy) {
 		c.notify("%s is rejoining already. Waiting for that to end.", c.self.Name)
-		done, err = c.config.lockRejoin(ctx, forever)
+		done, err = c.config.lockRejoin(ctx, session.Forever)
 	}
 	if err != nil {
 		return Joined{}, err
@@ -47,7 +49,7 @@ func (c *Config) lockRejoin(ctx context.Context, wait time.Duration) (func(), er
 	if err != nil {
 		return nil, err
 	}
-	err = poll(ctx, wait, func() (bool, error) {
+	err = session.Poll(ctx, wait, func() (bool, error) {
 		return !errors.Is(unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB), unix.EWOULDBLOCK), nil
 	})
 	if err != nil {
@@ -81,12 +83,12 @@ func (c *Cluster) needWriter(ctx context.Context) (*server, error) {
 	s, p := c.self, c.servers.writer()
 	if p == nil {
 		for _, other := range c.servers {
-			if isRefusal(other.err) {
+			if session.IsRefusal(other.err) {
 				return nil, fmt.Errorf("%s refuses the login: %s", other.Name, c.refusalCure(other, other.err))
 			}
 		}
 		if silent := c.servers.silent(); len(silent) > 0 {
-			return nil, fmt.Errorf("found no primary that takes writes; %s can't be reached on port %d (%s)", silent, c.config.AdminPort, brief(silent[0].err))
+			return nil, fmt.Errorf("found no primary that takes writes; %s can't be reached on port %d (%s)", silent, c.config.AdminPort, session.Brief(silent[0].err))
 		}
 		return nil, errNoWriter
 	}
@@ -197,7 +199,7 @@ func (c *Cluster) follow(ctx context.Context, p *server) error {
 			return err
 		}
 	}
-	if err := c.enlistSelf(ctx, p, forever); err != nil {
+	if err := c.enlistSelf(ctx, p, session.Forever); err != nil {
 		return err
 	}
 	// Catching up can take long, and needs no lock.
@@ -213,9 +215,9 @@ func (c *Cluster) follow(ctx context.Context, p *server) error {
 				return err
 			}
 		}
-		p.close()
+		p.Close()
 	}
-	return c.apply(ctx, s, p.applied, forever)
+	return c.apply(ctx, s, p.applied, session.Forever)
 }
 
 // repoint makes s replicate from p. That discards the relay log, which may hold acknowledged commits. So it turns semi-sync

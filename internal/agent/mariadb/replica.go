@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -48,11 +49,11 @@ func (mariaDB) dropPartial(context.Context, *server) error { return nil }
 
 func (mariaDB) changeSource(ctx context.Context, c *Cluster, s, primary *server) error {
 	if s.slavePos.Behind(s.applied) > 0 { // it was a primary
-		if err := s.do(ctx, "set its position", "SET GLOBAL gtid_slave_pos=?", s.applied.String()); err != nil {
+		if err := s.Do(ctx, "set its position", "SET GLOBAL gtid_slave_pos=?", s.applied.String()); err != nil {
 			return err
 		}
 	}
-	return s.do(ctx, "replicate from "+primary.Name, `CHANGE MASTER TO master_host=?, master_port=?, master_user=?, master_password=?,
+	return s.Do(ctx, "replicate from "+primary.Name, `CHANGE MASTER TO master_host=?, master_port=?, master_user=?, master_password=?,
 		master_use_gtid=slave_pos, master_connect_retry=1, master_heartbeat_period=1, master_ssl_verify_server_cert=?; START SLAVE`,
 		primary.Address.String(), c.config.AdminPort, replicaAccount, c.secret.password(replicaAccount), s.verifies(primary))
 }
@@ -65,7 +66,7 @@ func (s *server) halfTurned(p *server) bool {
 }
 
 func (s *server) setWitness(ctx context.Context, on bool) error {
-	return s.do(ctx, "switch semi-sync", s.dialect.witnessStatement(on))
+	return s.Do(ctx, "switch semi-sync", s.dialect.witnessStatement(on))
 }
 
 func (mariaDB) witnessStatement(on bool) string {
@@ -83,7 +84,7 @@ func (s *server) detach(ctx context.Context) error {
 // receive waits up to limit until s is connected to its source and has received position, applied or not.
 func (s *server) receive(ctx context.Context, position gtid.List, limit time.Duration) error {
 	connected := time.Now()
-	return poll(ctx, limit, func() (bool, error) {
+	return session.Poll(ctx, limit, func() (bool, error) {
 		switch err := s.look(ctx); {
 		case err != nil:
 			return false, err
@@ -132,7 +133,7 @@ func (s *server) applyError() error {
 func (c *Cluster) apply(ctx context.Context, s *server, position gtid.List, limit time.Duration) error {
 	total := int64(s.applied.Behind(position))
 	c.meter.Begin(s.Name+" is catching up", total, "transactions")
-	return poll(ctx, limit, func() (bool, error) {
+	return session.Poll(ctx, limit, func() (bool, error) {
 		if err := s.look(ctx); err != nil {
 			return false, err
 		}
@@ -153,11 +154,11 @@ func (c *Cluster) applyRelayLog(ctx context.Context, s *server) error {
 			return err
 		}
 	}
-	return c.apply(ctx, s, position, forever)
+	return c.apply(ctx, s, position, session.Forever)
 }
 
 // resumeRelayLog goes by file and position. With GTIDs, START SLAVE would delete the relay log, the only copy of its commits.
 func (mariaDB) resumeRelayLog(ctx context.Context, s *server) error {
-	return s.do(ctx, "apply its relay log", "CHANGE MASTER TO master_use_gtid=no, relay_log_file=?, relay_log_pos=?; START SLAVE SQL_THREAD",
+	return s.Do(ctx, "apply its relay log", "CHANGE MASTER TO master_use_gtid=no, relay_log_file=?, relay_log_pos=?; START SLAVE SQL_THREAD",
 		s.source.relayFile, s.source.relayPos)
 }

@@ -27,7 +27,7 @@ type tail struct {
 // j.Cloned. If those transactions are only heartbeats, it discards them, and no clone is needed.
 func (c *Cluster) rescue(ctx context.Context, p *server, j *Joined) (err error) {
 	s := c.self
-	if databases, err := s.databases(ctx); err != nil || len(databases) == 0 {
+	if databases, err := s.Databases(ctx); err != nil || len(databases) == 0 {
 		return err
 	}
 	c.meter.Begin("saving what only "+s.Name+" has", 0, "")
@@ -75,13 +75,13 @@ func eventGTIDs(event sqlconn.Row) gtid.List {
 // findTail returns the end of the binary log of s, from the first transaction that the primary lacks. The argument shared is
 // the GTID history that both servers have. The search starts in the newest log file that begins within that history.
 func (mariaDB) findTail(ctx context.Context, s *server, shared gtid.List) (tail, error) {
-	files, err := s.column(ctx, "Log_name", "SHOW BINARY LOGS")
+	files, err := s.Column(ctx, "Log_name", "SHOW BINARY LOGS")
 	if err != nil {
 		return tail{}, err
 	}
 	for i, file := range slices.Backward(files) {
 		within := false
-		err := s.each(ctx, func(event sqlconn.Row) {
+		err := s.Each(ctx, func(event sqlconn.Row) {
 			within = within || event["Event_type"] == "Gtid_list" && len(shared.Lacks(eventGTIDs(event))) == 0
 		}, "SHOW BINLOG EVENTS IN ? LIMIT 3", file)
 		if err != nil {
@@ -100,7 +100,7 @@ func (mariaDB) findTail(ctx context.Context, s *server, shared gtid.List) (tail,
 func (s *server) readTail(ctx context.Context, files []string, shared gtid.List) (t tail) {
 	for i, file := range files {
 		counted := true
-		err := s.each(ctx, func(event sqlconn.Row) {
+		err := s.Each(ctx, func(event sqlconn.Row) {
 			switch kind := event["Event_type"]; {
 			case kind == "Gtid":
 				if t.files == nil && len(shared.Lacks(eventGTIDs(event))) > 0 {
@@ -123,7 +123,7 @@ func (s *server) readTail(ctx context.Context, files []string, shared gtid.List)
 // rewind resets the GTID history of s to before its errant transactions t, which must all be heartbeats. The data needs no
 // undoing, because the primary's next heartbeat overwrites the row in drover.heartbeat.
 func (m mariaDB) rewind(ctx context.Context, s *server, t tail, history gtid.List) error {
-	position, err := s.positionAt(ctx, t.files[0], t.offset)
+	position, err := s.PositionAt(ctx, t.files[0], t.offset)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
 // candidates returns the servers that could be promoted, best first. It prefers fewer risks, then more transactions
@@ -102,7 +104,7 @@ func (l servers) unvouched() (risks []string) {
 		switch {
 		case s.Name == last.name:
 		case s.err != nil:
-			risks = append(risks, fmt.Sprintf("%s may have commits that no other server has (%s)", s.Name, brief(s.err)))
+			risks = append(risks, fmt.Sprintf("%s may have commits that no other server has (%s)", s.Name, session.Brief(s.err)))
 		case s.broken():
 			risks = append(risks, fmt.Sprintf("%s has stopped applying, and may have lost commits that it acknowledged", s.Name))
 		default:

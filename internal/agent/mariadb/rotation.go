@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/sys/keyring"
 )
@@ -37,7 +38,7 @@ func (c *Cluster) followSecrets(ctx context.Context, accepted []secret, stamp st
 	if err := c.needSelf(); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), idleTimeout) // a stop must not leave replication stopped
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), session.IdleTimeout) // a stop must not leave replication stopped
 	defer cancel()
 	id := keyring.ID(string(c.secret))
 	changes, err := s.passwordChanges(ctx, accepted)
@@ -82,7 +83,7 @@ func (c *Cluster) loginToSource(ctx context.Context) error {
 	if err := s.dialect.setSourcePassword(ctx, c, s, c.secret.password(replicaAccount)); err != nil {
 		return errors.Join(err, s.control(ctx, "receive again", "START SLAVE IO_THREAD"))
 	}
-	if err := s.receive(ctx, p.applied, connectLimit); err != nil && !errors.Is(err, errTooSlow) {
+	if err := s.receive(ctx, p.applied, connectLimit); err != nil && !errors.Is(err, session.ErrTooSlow) {
 		return err
 	}
 	_, err := s.unstick(ctx, p)
@@ -97,11 +98,11 @@ func (c *Cluster) endForeignSessions(ctx context.Context) error {
 		return err
 	}
 	var sessions []reader
-	err = c.self.each(ctx, func(r sqlconn.Row) { sessions = append(sessions, reader{r["id"], replicaAccount, r["host"]}) },
+	err = c.self.Each(ctx, func(r sqlconn.Row) { sessions = append(sessions, reader{r["id"], replicaAccount, r["host"]}) },
 		"SELECT id, host FROM information_schema.processlist WHERE user IN (?, ?)", adminAccount, replicaAccount)
 	for _, r := range sessions {
 		if from := c.servers.at(a.address(ctx, r)); from == nil || from.err != nil {
-			_ = c.self.exec(ctx, "KILL CONNECTION "+r.id) // it may have left by itself
+			_ = c.self.Exec(ctx, "KILL CONNECTION "+r.id) // it may have left by itself
 		}
 	}
 	return err

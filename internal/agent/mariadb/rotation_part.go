@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/cluster/secrets"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/sys/keyring"
@@ -66,11 +67,11 @@ func (p *part) VerifySecret(ctx context.Context, _ string, c secrets.Change) err
 	}
 	for _, m := range config.Members {
 		err := verifyLogins(m.Name, m == self, c, func(value string) error {
-			ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+			ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 			defer cancel()
-			s, err := dial(ctx, "tcp", netip.AddrPortFrom(m.Address, uint16(config.AdminPort)).String(), adminAccount, secret(value).password(adminAccount))
+			s, err := session.Dial(ctx, "tcp", netip.AddrPortFrom(m.Address, uint16(config.AdminPort)).String(), adminAccount, secret(value).password(adminAccount))
 			if err == nil {
-				s.close()
+				s.Close()
 			}
 			return err
 		})

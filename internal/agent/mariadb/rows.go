@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/agent/tabledef"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
@@ -30,19 +31,19 @@ SET @current_end=` + currentEnd + ";\n"
 const currentEnd = "COALESCE(FROM_UNIXTIME(4294967295.999999), FROM_UNIXTIME(2147483647.999999))"
 
 // beginSnapshot starts a transaction with a consistent snapshot.
-func (s *session) beginSnapshot(ctx context.Context) error {
-	return s.exec(ctx, compare.Settings+"; SET net_write_timeout=3600, wait_timeout=3600; START TRANSACTION WITH CONSISTENT SNAPSHOT")
+func (s *server) beginSnapshot(ctx context.Context) error {
+	return s.Exec(ctx, compare.Settings+"; SET net_write_timeout=3600, wait_timeout=3600; START TRANSACTION WITH CONSISTENT SNAPSHOT")
 }
 
 // snapshotPosition returns the GTID position of the session's snapshot. MariaDB passes it through variables that all sessions
 // share, so another session that reads any status, as a role check does, can replace it with a later one. A clone would then
 // lack the transactions in between. So an answer counts only after it has come several times in a row.
-func (s *session) snapshotPosition(ctx context.Context) (gtid.List, error) {
+func (s *server) snapshotPosition(ctx context.Context) (gtid.List, error) {
 	const repeats, attempts = 8, 1000
 	var last sqlconn.Row
 	same := 0
 	for range attempts {
-		at, err := s.variables(ctx, "SHOW STATUS LIKE 'Binlog_snapshot%'")
+		at, err := s.Variables(ctx, "SHOW STATUS LIKE 'Binlog_snapshot%'")
 		if err != nil {
 			return nil, err
 		}
@@ -50,37 +51,23 @@ func (s *session) snapshotPosition(ctx context.Context) (gtid.List, error) {
 			last, same = at, 0
 		}
 		if same++; same == repeats {
-			return s.positionAt(ctx, at["Binlog_snapshot_file"], at.Uint("Binlog_snapshot_position"))
+			return s.PositionAt(ctx, at["Binlog_snapshot_file"], at.Uint("Binlog_snapshot_position"))
 		}
 	}
 	return nil, errors.New("the position of the snapshot keeps changing: try again")
 }
 
-// MariaDB finds no position behind an event that is larger than max_allowed_packet.
-var errNoPosition = errors.New("no GTID position")
-
-func (s *session) positionAt(ctx context.Context, file string, offset uint64) (gtid.List, error) {
-	r, err := s.one(ctx, "SELECT BINLOG_GTID_POS(?, ?) position", file, offset)
-	if err != nil {
-		return nil, err
-	}
-	if _, known := r["position"]; !known {
-		return nil, fmt.Errorf("%s has %w at byte %d", file, errNoPosition, offset)
-	}
-	return gtid.Parse(r["position"])
-}
-
 // tables returns the user tables in two lists: those that a consistent snapshot covers (InnoDB tables and sequences), and
 // all others. It skips engines that keep their rows in other tables, such as FEDERATED.
-func (s *session) tables(ctx context.Context) (covered, others []sqlconn.Row, err error) {
-	err = s.each(ctx, func(r sqlconn.Row) {
+func (s *server) tables(ctx context.Context) (covered, others []sqlconn.Row, err error) {
+	err = s.Each(ctx, func(r sqlconn.Row) {
 		if r["engine"] == "InnoDB" || r["type"] == "SEQUENCE" {
 			covered = append(covered, r)
 		} else {
 			others = append(others, r)
 		}
 	}, `SELECT table_schema db, table_name name, table_type type, engine engine FROM information_schema.tables
-		WHERE `+compare.HasRows+` AND table_schema `+userSchemas+`
+		WHERE `+compare.HasRows+` AND table_schema `+session.UserSchemas+`
 		ORDER BY BINARY table_schema, BINARY table_name`)
 	return covered, others, err
 }
@@ -88,13 +75,13 @@ func (s *session) tables(ctx context.Context) (covered, others []sqlconn.Row, er
 func tableName(table sqlconn.Row) string { return sqlconn.QuoteName(table["db"], table["name"]) }
 
 // writeRows writes the rows of tables as SQL, and adds their checksums to the image.
-func (s *session) writeRows(ctx context.Context, w io.Writer, tables []sqlconn.Row, i *image) error {
+func (s *server) writeRows(ctx context.Context, w io.Writer, tables []sqlconn.Row, i *image) error {
 	if _, err := io.WriteString(w, s.dialect.rowsPreamble()); err != nil {
 		return err
 	}
 	for _, t := range tables {
 		exact := i.exact && !i.manifest.Skip(compare.Object{Database: t["db"], Name: t["name"]})
-		if err := i.manifest.ReadRows(ctx, comparer{s}, t["db"], t["name"], func() error { return s.writeInZone(ctx, w, t, exact) }); err != nil {
+		if err := i.manifest.ReadRows(ctx, s, t["db"], t["name"], func() error { return s.writeInZone(ctx, w, t, exact) }); err != nil {
 			return fmt.Errorf("copy the table %q: %w", t["db"]+"."+t["name"], err)
 		}
 	}
@@ -154,9 +141,9 @@ func (c column) appendValue(b []byte, value string, present bool) []byte {
 }
 
 // columns returns the columns of table that an INSERT can set.
-func (s *session) columns(ctx context.Context, table sqlconn.Row, exact bool) (list []column, err error) {
+func (s *server) columns(ctx context.Context, table sqlconn.Row, exact bool) (list []column, err error) {
 	start, end, timed := "row_start", "row_end", true
-	err = s.each(ctx, func(r sqlconn.Row) {
+	err = s.Each(ctx, func(r sqlconn.Row) {
 		switch r["formula"] {
 		case "":
 			list = append(list, newColumn(r["name"], r["type"]))
@@ -172,14 +159,14 @@ func (s *session) columns(ctx context.Context, table sqlconn.Row, exact bool) (l
 	}
 	if err == nil && exact && !timed {
 		var old sqlconn.Row
-		if old, err = s.one(ctx, "SELECT 1 FROM "+tableName(table)+" FOR SYSTEM_TIME ALL WHERE "+sqlconn.QuoteName(end)+" < ~0 LIMIT 1"); old != nil {
+		if old, err = s.One(ctx, "SELECT 1 FROM "+tableName(table)+" FOR SYSTEM_TIME ALL WHERE "+sqlconn.QuoteName(end)+" < ~0 LIMIT 1"); old != nil {
 			return nil, errors.New("its history has transaction IDs, which no other server can load: run DELETE HISTORY, or version it by time")
 		}
 	}
 	return list, err
 }
 
-func (s *session) writeTable(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
+func (s *server) writeTable(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
 	columns, err := s.columns(ctx, table, exact)
 	if err != nil {
 		return err
@@ -202,7 +189,7 @@ func (s *session) writeTable(ctx context.Context, w io.Writer, table sqlconn.Row
 		}
 		values = values[:0]
 	}
-	err = s.each(ctx, func(r sqlconn.Row) {
+	err = s.Each(ctx, func(r sqlconn.Row) {
 		values = append(values, '(')
 		for i, c := range columns {
 			value, present := r[aliases[i]]

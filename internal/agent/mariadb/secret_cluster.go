@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/cluster"
 )
 
@@ -29,7 +30,7 @@ func (c *Cluster) awaitSecret(ctx context.Context) (s secret, err error) {
 		return s, err
 	}
 	c.meter.Begin("waiting for the primary's secret", 0, "")
-	_ = poll(ctx, secretTimeout, func() (bool, error) { // err says what is missing
+	_ = session.Poll(ctx, secretTimeout, func() (bool, error) { // err says what is missing
 		s, err = readSecret(c.config.SecretFile)
 		return !errors.Is(err, errNoSecret), nil
 	})

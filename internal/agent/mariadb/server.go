@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -15,13 +16,14 @@ import (
 // A server is a configured database server, our session with it, and its state (facts) as server.look last read it.
 type server struct {
 	Member
-	*session
+	*session.Session
+	dialect dialect
 	facts
 	err error // why it can't be used; nil: it answers
 
 	nextLogin error // why a new session fails while this one works; see tryLogins
 
-	polls struct{ facts, primary, mark, events []sqlconn.Query } // the last queries of each; see together
+	polls struct{ facts, primary, mark, events []sqlconn.Query } // the last queries of each; see Session.Batch
 }
 
 type facts struct {
@@ -78,18 +80,18 @@ func (s *server) verifies(other *server) bool { return s.verified && other.verif
 // look refreshes s.facts. If that fails, it sets s.err, and the server counts as down until it is reconnected.
 func (s *server) look(ctx context.Context) error {
 	if s.err == nil {
-		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
+		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()
-		s.together(ctx, &s.polls.facts, func(ctx context.Context) { s.facts, s.err = s.dialect.readFacts(ctx, s.session) })
+		s.Batch(ctx, &s.polls.facts, func(ctx context.Context) { s.facts, s.err = s.dialect.readFacts(ctx, s.Session) })
 	}
 	if s.err != nil {
-		return fmt.Errorf("%s: %s", s.Name, brief(s.err))
+		return fmt.Errorf("%s: %s", s.Name, session.Brief(s.err))
 	}
 	return nil
 }
 
-func (mariaDB) readFacts(ctx context.Context, s *session) (f facts, err error) {
-	r, err := s.replicaStatus(ctx)
+func (mariaDB) readFacts(ctx context.Context, s *session.Session) (f facts, err error) {
+	r, err := s.ReplicaStatus(ctx)
 	if err != nil {
 		return facts{}, err
 	}
@@ -98,10 +100,10 @@ func (mariaDB) readFacts(ctx context.Context, s *session) (f facts, err error) {
 		return facts{}, err
 	}
 	f.source = newSource(r, received, r["Using_Gtid"] == "Slave_Pos")
-	v, err := s.one(ctx, `SELECT @@global.server_id id, @@read_only IN ('0', 'OFF') writable, @@rpl_semi_sync_master_enabled semi,
+	v, err := s.One(ctx, `SELECT @@global.server_id id, @@read_only IN ('0', 'OFF') writable, @@rpl_semi_sync_master_enabled semi,
 		@@rpl_semi_sync_slave_enabled witness, @@gtid_binlog_pos binlog, @@gtid_slave_pos slave, @@gtid_binlog_state state,
 		@@have_ssl tls,
-		(SELECT COUNT(*) FROM information_schema.schemata WHERE schema_name=?) cloning`, cloningMark)
+		(SELECT COUNT(*) FROM information_schema.schemata WHERE schema_name=?) cloning`, session.CloningMark)
 	if err != nil {
 		return facts{}, err
 	}
@@ -109,7 +111,7 @@ func (mariaDB) readFacts(ctx context.Context, s *session) (f facts, err error) {
 		return facts{}, err
 	}
 	f.id, f.writable, f.cloning = uint32(v.Uint("id")), v["writable"] == "1", v["cloning"] == "1"
-	f.verified = s.version.AtLeast(11, 4, 0) && v["tls"] == "YES"
+	f.verified = s.Version.AtLeast(11, 4, 0) && v["tls"] == "YES"
 	binlog, err1 := gtid.Parse(v["binlog"])
 	slave, err2 := gtid.Parse(v["slave"])
 	state, err3 := gtid.Parse(v["state"])
@@ -124,24 +126,12 @@ func (mariaDB) readFacts(ctx context.Context, s *session) (f facts, err error) {
 }
 
 // readSemiSync sets the facts about semi-sync. v has the two variables that enable it, as semi and witness.
-func (f *facts) readSemiSync(ctx context.Context, s *session, v sqlconn.Row) error {
-	status, err := s.variables(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync%'")
-	f.semiSync, f.witness = v["semi"] == "1" && status[s.spell("Rpl_semi_sync_master_status")] == "ON", v["witness"] == "1"
-	f.ackers, f.acking = int(status.Uint(s.spell("Rpl_semi_sync_master_clients"))), status[s.spell("Rpl_semi_sync_slave_status")] == "ON"
-	f.waiting = status.Uint(s.spell("Rpl_semi_sync_master_wait_sessions")) > 0
+func (f *facts) readSemiSync(ctx context.Context, s *session.Session, v sqlconn.Row) error {
+	status, err := s.Variables(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync%'")
+	f.semiSync, f.witness = v["semi"] == "1" && status[s.Spell("Rpl_semi_sync_master_status")] == "ON", v["witness"] == "1"
+	f.ackers, f.acking = int(status.Uint(s.Spell("Rpl_semi_sync_master_clients"))), status[s.Spell("Rpl_semi_sync_slave_status")] == "ON"
+	f.waiting = status.Uint(s.Spell("Rpl_semi_sync_master_wait_sessions")) > 0
 	return err
-}
-
-var mariaDBColumns = strings.NewReplacer("Replica_", "Slave_", "Source_", "Master_")
-
-// replicaStatus returns the row of SHOW SLAVE STATUS, with MariaDB's column names.
-func (s *session) replicaStatus(ctx context.Context) (sqlconn.Row, error) {
-	r, err := s.one(ctx, s.spell("SHOW SLAVE STATUS"))
-	renamed := make(sqlconn.Row, len(r))
-	for name, value := range r {
-		renamed[mariaDBColumns.Replace(name)] = value
-	}
-	return renamed, err
 }
 
 func newSource(r sqlconn.Row, received gtid.List, byGTID bool) source {
@@ -165,14 +155,6 @@ func filterIn(r sqlconn.Row) string {
 		return strings.ToLower(filters[i])
 	}
 	return ""
-}
-
-// do runs statements. Its error names the step and not the statements, which may hold a password.
-func (s *server) do(ctx context.Context, step, statements string, args ...any) error {
-	if err := s.exec(ctx, statements, args...); err != nil {
-		return fmt.Errorf("%s: %s: %w", s.Name, step, err)
-	}
-	return nil
 }
 
 // usable reports whether the server answers and has the cluster's data.

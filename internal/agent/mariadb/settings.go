@@ -27,7 +27,7 @@ var atStart = []setting{
 var purgeSetting = setting{"loose_slave_connections_needed_for_purge", "0", "Let binary logs expire on replicas too, although no server replicates from them."}
 
 func (s *server) letLogsExpire(ctx context.Context) error {
-	err := s.do(ctx, "let its binary logs expire", "SET GLOBAL slave_connections_needed_for_purge=0")
+	err := s.Do(ctx, "let its binary logs expire", "SET GLOBAL slave_connections_needed_for_purge=0")
 	if sqlconn.IsError(err, sqlconn.CodeUnknownVariable) {
 		return nil
 	}
@@ -37,7 +37,7 @@ func (s *server) letLogsExpire(ctx context.Context) error {
 // settingsInForce returns the local server's global variables. If skip_slave_start is not among them, it derives
 // that value from the server's startup options.
 func (s *server) settingsInForce(ctx context.Context) (sqlconn.Row, error) {
-	now, err := s.variables(ctx, "SHOW GLOBAL VARIABLES")
+	now, err := s.Variables(ctx, "SHOW GLOBAL VARIABLES")
 	if err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
@@ -50,7 +51,7 @@ func (c *Cluster) Status(ctx context.Context) Status {
 	beating := false
 	if p := c.servers.writer(); p != nil {
 		before := p.record.heartbeat
-		beating = poll(ctx, heartbeatLimit, func() (bool, error) {
+		beating = session.Poll(ctx, heartbeatLimit, func() (bool, error) {
 			err := p.look(ctx)
 			return p.record.heartbeat != before, err
 		}) == nil
@@ -123,7 +124,7 @@ func (c *Cluster) writes() Writes {
 
 func (l servers) role(s *server) Role {
 	switch {
-	case isRefusal(s.err):
+	case session.IsRefusal(s.err):
 		return RoleUnknown
 	case s.err != nil:
 		return RoleDown

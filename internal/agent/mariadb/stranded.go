@@ -52,7 +52,7 @@ func (s *server) stranded() bool { return s.record.notes[strandedNote] != "" }
 // It also turns semi-sync off on s. The note is needed because positions no longer show the fault once the primary has
 // passed s.
 func (s *server) strand(ctx context.Context) error {
-	return s.write(ctx, "mark its position as void", s.spell("SET GLOBAL rpl_semi_sync_slave_enabled=0; ")+createNotes+"; REPLACE INTO drover.notes VALUES (?, ?)",
+	return s.write(ctx, "mark its position as void", s.Spell("SET GLOBAL rpl_semi_sync_slave_enabled=0; ")+createNotes+"; REPLACE INTO drover.notes VALUES (?, ?)",
 		strandedNote, encode(s.reach().String()))
 }
 

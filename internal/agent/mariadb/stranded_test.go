@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -17,7 +18,7 @@ type busyPair struct {
 	facts   facts
 }
 
-func (b busyPair) readFacts(context.Context, *session) (facts, error) {
+func (b busyPair) readFacts(context.Context, *session.Session) (facts, error) {
 	*b.commits++
 	f := b.facts
 	f.applied = gtid.List{{Server: 1, Seq: *b.commits}}
@@ -30,7 +31,7 @@ func TestReplicaOfBusyPrimarySucceedsIt(t *testing.T) {
 	address := netip.MustParseAddr("192.0.2.11")
 	state := record{epoch: 1, serverID: 1}
 	member := func(m Member, f facts) *server {
-		s := &server{Member: m, session: &session{dialect: busyPair{commits: &commits, facts: f}}}
+		s := &server{Member: m, Session: &session.Session{}, dialect: busyPair{commits: &commits, facts: f}}
 		must.NoError(t, s.look(t.Context()))
 		return s
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
 // stuckAfter is how long a commit may wait for the acknowledgement of a replica that has already received it, before the
@@ -27,11 +29,11 @@ func (s *server) unstick(ctx context.Context, p *server) (bool, error) {
 		return false, err
 	}
 	before := p.applied
-	err := poll(ctx, stuckAfter, func() (bool, error) {
+	err := session.Poll(ctx, stuckAfter, func() (bool, error) {
 		err := errors.Join(s.look(ctx), p.look(ctx))
 		return !s.holdsUp(p) || before.Behind(p.applied) > 0, err
 	})
-	if !errors.Is(err, errTooSlow) {
+	if !errors.Is(err, session.ErrTooSlow) {
 		return false, err
 	}
 	if err := s.setWitness(ctx, false); err != nil {
@@ -45,6 +47,6 @@ func (s *server) unstick(ctx context.Context, p *server) (bool, error) {
 
 func (mariaDB) cycleSemiSync(ctx context.Context, p *server) error {
 	// The server finishes a compound statement even if we die.
-	return p.do(ctx, "free its commits", `IF @@rpl_semi_sync_master_enabled THEN
+	return p.Do(ctx, "free its commits", `IF @@rpl_semi_sync_master_enabled THEN
 		SET GLOBAL rpl_semi_sync_master_enabled=0; DO SLEEP(0.01); SET GLOBAL rpl_semi_sync_master_enabled=1; END IF`)
 }

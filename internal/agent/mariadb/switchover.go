@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -123,7 +124,7 @@ func (c *Cluster) approach(ctx context.Context, old, next *server, timeout time.
 		}
 		begin := time.Now()
 		err := c.apply(ctx, next, old.applied, time.Until(deadline))
-		if errors.Is(err, errTooSlow) {
+		if errors.Is(err, session.ErrTooSlow) {
 			return fmt.Errorf("%s is still %s behind after %s", next.Name, transactions(next.applied.Behind(old.applied)), timeout)
 		}
 		if err != nil || time.Since(begin) < enough {
@@ -153,7 +154,7 @@ func (c *Cluster) handOver(ctx context.Context, old, next *server) error {
 	switch {
 	case sqlconn.IsError(err, sqlconn.CodeLockWait):
 		err = errors.New("a long write or LOCK TABLES is in the way (see SHOW PROCESSLIST)")
-	case errors.Is(err, errTooSlow):
+	case errors.Is(err, session.ErrTooSlow):
 		err = fmt.Errorf("%s did not apply the last transactions within %s", next.Name, pauseLimit)
 	case err == nil && position.Behind(old.applied) > 0:
 		err = errors.New("an account with READ_ONLY ADMIN, such as root, keeps writing")

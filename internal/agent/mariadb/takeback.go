@@ -48,9 +48,9 @@ func undoAlone(ctx context.Context, p *server, before facts, witnesses servers) 
 	ctx = context.WithoutCancel(ctx)
 	if !before.writable {
 		_ = p.shut(ctx) // status shows what is left
-		_ = p.exec(ctx, "SET GLOBAL event_scheduler=OFF")
+		_ = p.Exec(ctx, "SET GLOBAL event_scheduler=OFF")
 	}
-	_ = p.exec(ctx, p.spell("SET GLOBAL rpl_semi_sync_master_enabled=?"), before.semiSync) // its agent does it too
+	_ = p.Exec(ctx, p.Spell("SET GLOBAL rpl_semi_sync_master_enabled=?"), before.semiSync) // its agent does it too
 	if p.look(ctx) == nil {
 		witnesses.atOnce(func(s *server) { _ = s.enlist(ctx, p.applied, connectLimit) }) // its agent tries again
 	}

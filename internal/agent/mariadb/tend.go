@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
 // A chore is an automatic repair step that the agent can safely take on its own database server. A chore never promotes a
@@ -28,10 +30,10 @@ func (c *Cluster) tend(ctx context.Context) (chore, error) {
 	if due.needsAll {
 		locked = c.servers.usable()
 	}
-	ctx, cancel := context.WithTimeout(ctx, idleTimeout)
+	ctx, cancel := context.WithTimeout(ctx, session.IdleTimeout)
 	defer cancel()
 	defer locked.atOnce(func(s *server) {
-		if err := s.exec(ctx, "DO RELEASE_ALL_LOCKS()"); err != nil {
+		if err := s.Exec(ctx, "DO RELEASE_ALL_LOCKS()"); err != nil {
 			s.drop(err)
 		}
 	})
@@ -42,7 +44,7 @@ func (c *Cluster) tend(ctx context.Context) (chore, error) {
 	if err == nil {
 		err = due.do(ctx)
 	}
-	if errors.Is(err, errBusy) || errors.Is(err, errTooSlow) || errors.Is(err, errNotNeeded) {
+	if errors.Is(err, errBusy) || errors.Is(err, session.ErrTooSlow) || errors.Is(err, errNotNeeded) {
 		return chore{}, nil
 	}
 	return due, err

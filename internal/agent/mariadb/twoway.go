@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
@@ -20,7 +21,7 @@ const quietTime = time.Second
 // checkTwoWay returns an error unless s and its source form a master-master pair in which the source takes no writes.
 func (s *server) checkTwoWay(ctx context.Context) error {
 	host := s.source.host
-	replicas, err := s.column(ctx, s.spell("Server_id"), s.spell("SHOW SLAVE HOSTS"))
+	replicas, err := s.Column(ctx, s.Spell("Server_id"), s.Spell("SHOW SLAVE HOSTS"))
 	if err != nil {
 		return fmt.Errorf("%s: list its replicas: %w", s.Name, err)
 	}
@@ -45,8 +46,8 @@ func (s *server) checkTwoWay(ctx context.Context) error {
 func (s *server) drainSource(ctx context.Context) error {
 	var last string
 	changed := time.Now()
-	err := poll(ctx, statementTimeout, func() (bool, error) {
-		r, err := s.replicaStatus(ctx)
+	err := session.Poll(ctx, session.StatementTimeout, func() (bool, error) {
+		r, err := s.ReplicaStatus(ctx)
 		if err != nil {
 			return false, err
 		}

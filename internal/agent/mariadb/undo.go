@@ -52,7 +52,7 @@ func (f savedFile) restore() error {
 }
 
 func (s *server) droverAccounts(ctx context.Context) ([]string, error) {
-	return s.column(ctx, "name", s.spell(`SELECT CONCAT(QUOTE(User), '@', QUOTE(Host)) name FROM mysql.global_priv WHERE User LIKE 'drover\_%'`))
+	return s.Column(ctx, "name", s.Spell(`SELECT CONCAT(QUOTE(User), '@', QUOTE(Host)) name FROM mysql.global_priv WHERE User LIKE 'drover\_%'`))
 }
 
 func (c *Cluster) original(ctx context.Context) (o *original, err error) {
@@ -124,7 +124,7 @@ func (c *Cluster) restoreWrites(ctx context.Context, o *original) error {
 	case s.claims() && o.writable:
 		return c.lead(ctx)
 	case !s.usable() || !o.writable || s.source.host != "" && s.source.port != c.config.AdminPort:
-		return s.do(ctx, "set read_only back", "SET GLOBAL read_only=?", !o.writable)
+		return s.Do(ctx, "set read_only back", "SET GLOBAL read_only=?", !o.writable)
 	}
 	return nil
 }

@@ -63,13 +63,13 @@ func (s search) last() gtid.List {
 // upkeep describes the locally written transactions that the search selects, if all are maintenance statements, such as
 // ANALYZE, and the replica's binary logs still hold them all. Otherwise it returns nil.
 func (s search) upkeep(ctx context.Context) *upkeep {
-	files, err := s.column(ctx, "Log_name", "SHOW BINARY LOGS")
+	files, err := s.Column(ctx, "Log_name", "SHOW BINARY LOGS")
 	if err != nil || s.source.host == "" || len(s.last()) == 0 {
 		return nil
 	}
 	for i, file := range slices.Backward(files) {
 		mark := logMark{offset: firstEvent}
-		err := s.each(ctx, func(event sqlconn.Row) {
+		err := s.Each(ctx, func(event sqlconn.Row) {
 			if event["Event_type"] == "Gtid_list" {
 				mark.history = eventGTIDs(event)
 			}
@@ -88,7 +88,7 @@ func (s search) upkeep(ctx context.Context) *upkeep {
 // upkeepAfter returns the same as search.upkeep: a replica's errant transactions if all are maintenance statements, or else
 // nil. It first reads only the binary log after the given mark, and reads further back if that misses any of them.
 func (s search) upkeepAfter(ctx context.Context, mark logMark) *upkeep {
-	files, _ := s.column(ctx, "Log_name", "SHOW BINARY LOGS") // without them, upkeep asks again
+	files, _ := s.Column(ctx, "Log_name", "SHOW BINARY LOGS") // without them, upkeep asks again
 	if i := slices.Index(files, mark.file); i >= 0 {
 		if u, strays := s.read(ctx, files[i:], mark); strays == s.slavePos.Behind(s.last()) {
 			return u
@@ -119,7 +119,7 @@ func (s search) read(ctx context.Context, files []string, from logMark) (u *upke
 	var harmless uint64
 	var opened bool // the last event began a stray
 	for _, file := range files {
-		err := s.each(ctx, func(event sqlconn.Row) {
+		err := s.Each(ctx, func(event sqlconn.Row) {
 			if opened && event["Event_type"] == "Query" && upkeepPattern.MatchString(event["Info"]) {
 				harmless++
 			}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
@@ -95,8 +96,8 @@ func (c *Cluster) checkTables(ctx context.Context, p *server, patterns []glob.Pa
 	if len(patterns) == 0 {
 		return nil
 	}
-	names, err := p.column(ctx, "name", `SELECT CONCAT(table_schema, '.', table_name) name FROM information_schema.tables
-		WHERE table_type<>'VIEW' AND table_schema<>'drover' AND table_schema `+userSchemas)
+	names, err := p.Column(ctx, "name", `SELECT CONCAT(table_schema, '.', table_name) name FROM information_schema.tables
+		WHERE table_type<>'VIEW' AND table_schema<>'drover' AND table_schema `+session.UserSchemas)
 	if err != nil {
 		return fmt.Errorf("%s: list its tables: %w", p.Name, err)
 	}
@@ -132,13 +133,13 @@ func (c *Cluster) compareLive(ctx context.Context, p *server, o VerifyOptions, s
 	}
 	var sessions servers
 	defer func() { sessions.atOnce(func(s *server) { s.drop(errNotAsked) }) }()
-	open := func(s *server) (comparer, error) {
+	open := func(s *server) (*session.Session, error) {
 		second := &server{Member: s.Member}
 		if err := c.connect(ctx, second); err != nil {
-			return comparer{}, err
+			return nil, err
 		}
 		sessions = append(sessions, second)
-		return comparer{second.session}, second.exec(ctx, fmt.Sprint(compare.Settings, "; SET sql_log_bin=", s == p)) // see lockTables
+		return second.Session, second.Exec(ctx, fmt.Sprint(compare.Settings, "; SET sql_log_bin=", s == p)) // see lockTables
 	}
 	reader, err1 := open(p)
 	locker, err2 := open(p)
@@ -162,7 +163,7 @@ func (c *Cluster) compareLive(ctx context.Context, p *server, o VerifyOptions, s
 func (s *server) checkApplies(p *server) error {
 	switch {
 	case s.err != nil:
-		return errors.New(brief(s.err))
+		return errors.New(session.Brief(s.err))
 	case !s.usable() || !s.follows(p) || !s.source.applying:
 		return fmt.Errorf("it does not replicate from %s", p.Name)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
@@ -79,9 +80,9 @@ func (p *pacer) catchUp(ctx context.Context, s *server, limit time.Duration) err
 
 // awaitPosition only spares the server some polls. The caller must check the position.
 func (s *server) awaitPosition(ctx context.Context, position gtid.List, limit time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, limit+answerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, limit+session.AnswerTimeout)
 	defer cancel()
-	_ = s.exec(ctx, s.spell("DO MASTER_GTID_WAIT(?, ?)"), position.String(), max(limit.Seconds(), 0.001)) // for MySQL, 0 is no limit
+	_ = s.Exec(ctx, s.Spell("DO MASTER_GTID_WAIT(?, ?)"), position.String(), max(limit.Seconds(), 0.001)) // for MySQL, 0 is no limit
 }
 
 // leads reports whether s is still the writable primary of an epoch.

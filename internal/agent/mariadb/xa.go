@@ -7,6 +7,7 @@ import (
 	"maps"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -19,7 +20,7 @@ const xaLimit = 10 * time.Second
 
 // awaitXA repeats job while it returns errPrepared.
 func awaitXA(ctx context.Context, job func() error) (err error) {
-	_ = poll(ctx, xaLimit, func() (bool, error) { // err has the reason
+	_ = session.Poll(ctx, xaLimit, func() (bool, error) { // err has the reason
 		err = job()
 		return !errors.Is(err, errPrepared), nil
 	})
@@ -27,10 +28,10 @@ func awaitXA(ctx context.Context, job func() error) (err error) {
 }
 
 // prepared returns the IDs of the prepared XA transactions, as SQL.
-func (s *session) prepared(ctx context.Context) (ids []string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, statementTimeout)
+func (s *server) prepared(ctx context.Context) (ids []string, err error) {
+	ctx, cancel := context.WithTimeout(ctx, session.StatementTimeout)
 	defer cancel()
-	err = s.each(ctx, func(r sqlconn.Row) {
+	err = s.Each(ctx, func(r sqlconn.Row) {
 		n := min(int(r.Uint("gtrid_length")), len(r["data"]))
 		ids = append(ids, fmt.Sprintf("x'%x', x'%x', %d", r["data"][:n], r["data"][n:], r.Uint("formatID")))
 	}, "XA RECOVER")
@@ -46,15 +47,15 @@ func (s *server) refusePrepared(ctx context.Context) error {
 }
 
 // watchXA runs job, and reports whether a transaction may have been in the prepared state meanwhile.
-func (s *session) watchXA(ctx context.Context, job func() error) (bool, error) {
+func (s *server) watchXA(ctx context.Context, job func() error) (bool, error) {
 	const counters = "SHOW GLOBAL STATUS WHERE variable_name IN ('Com_xa_commit', 'Com_xa_rollback')"
-	before, err1 := s.variables(ctx, counters)
+	before, err1 := s.Variables(ctx, counters)
 	first, err2 := s.prepared(ctx)
 	if err := errors.Join(err1, err2, job()); err != nil {
 		return false, err
 	}
 	last, err1 := s.prepared(ctx)
-	after, err2 := s.variables(ctx, counters)
+	after, err2 := s.Variables(ctx, counters)
 	return len(first)+len(last) > 0 || !maps.Equal(before, after), errors.Join(err1, err2)
 }
 
@@ -63,7 +64,7 @@ func (s *server) rollBackPrepared(ctx context.Context) error {
 	const errRolledBack = 1402 // MariaDB's answer if the transaction has changed nothing
 	ids, err := s.prepared(ctx)
 	for _, id := range ids {
-		if err := s.do(ctx, "roll back the XA transaction "+id, "XA ROLLBACK "+id); err != nil && !sqlconn.IsError(err, errRolledBack) {
+		if err := s.Do(ctx, "roll back the XA transaction "+id, "XA ROLLBACK "+id); err != nil && !sqlconn.IsError(err, errRolledBack) {
 			return err
 		}
 	}

@@ -18,7 +18,7 @@ import (
 // A Session is one connection to a server. It must not reconnect, and must have run Settings.
 type Session interface {
 	Query(ctx context.Context, query string, args ...any) ([]sqlconn.Row, error)
-	Exec(ctx context.Context, statements string) error
+	Exec(ctx context.Context, statements string, args ...any) error
 }
 
 // Settings makes all servers print the same values and definitions, whatever their defaults are.

@@ -73,9 +73,9 @@ func connect(t *testing.T, s *database.Server) *session {
 	return c
 }
 
-func (s *session) Exec(ctx context.Context, statements string) (err error) {
+func (s *session) Exec(ctx context.Context, statements string, args ...any) (err error) {
 	if err = s.before(statements); err == nil {
-		_, err = s.conn.ExecContext(ctx, statements)
+		_, err = s.conn.ExecContext(ctx, statements, args...)
 	}
 	return err
 }

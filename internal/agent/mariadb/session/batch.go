@@ -1,4 +1,4 @@
-package mariadb
+package session
 
 import (
 	"context"
@@ -15,12 +15,12 @@ type batch struct {
 }
 
 // A batchKey finds a session's batch in a context.
-type batchKey struct{ of *session }
+type batchKey struct{ of *Session }
 
-// together runs poll, whose queries on s must change nothing. It sends the queries of the last run in one round trip, and
+// Batch runs poll, whose queries on s must change nothing. It sends the queries of the last run in one round trip, and
 // answers poll from the results for as long as it asks the same. So the server runs the queries in poll's order. together
 // leaves this run's queries in last. Inside another call, poll joins that call's batch.
-func (s *session) together(ctx context.Context, last *[]sqlconn.Query, poll func(context.Context)) {
+func (s *Session) Batch(ctx context.Context, last *[]sqlconn.Query, poll func(context.Context)) {
 	if ctx.Value(batchKey{s}) != nil {
 		poll(ctx)
 		return
@@ -31,7 +31,7 @@ func (s *session) together(ctx context.Context, last *[]sqlconn.Query, poll func
 }
 
 // answer returns the result of q, and reports whether the batch has it. The first query sends the batch.
-func (b *batch) answer(ctx context.Context, s *session, q sqlconn.Query) (r sqlconn.Result, ok bool) {
+func (b *batch) answer(ctx context.Context, s *Session, q sqlconn.Query) (r sqlconn.Result, ok bool) {
 	at := len(b.asked)
 	b.asked = append(b.asked, q)
 	switch {
