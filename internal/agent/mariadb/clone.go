@@ -4,64 +4,107 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/clone"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
-// clone replaces all data of the local server with a copy of p's. It changes no data before the whole copy is on the local disk,
-// and leaves cloningMark in place until it has compared the copy. After an error, the caller must call undoClone.
+// clone replaces all data of the local server with a copy of the primary p. It changes no data before the whole copy is
+// on the local disk, and the server stays marked as cloning until the copy is verified. After an error, the caller must
+// call undoClone.
 func (c *Cluster) clone(ctx context.Context, p *server, j *Joined) error {
 	s := c.self
+
 	upgrade, err := c.checkClone(ctx, p)
 	if err != nil {
 		return err
 	}
-	sql, err := newSpool(c.config.RescueFolder)
+
+	copied, err := c.cloner().NewCopy()
 	if err != nil {
 		return err
 	}
-	defer sql.close()
-	var copied image
-	var old *journal
-	err = c.beside(ctx, p, func() (err error) {
-		if copied, err = c.copyPrimary(ctx, p, sql); err != nil {
-			return err
-		}
-		old = c.keepOld(ctx, j)
-		return ctx.Err()
-	})
-	if err == nil && old != nil {
-		err = c.writeJournal(ctx, old)
-	}
-	if err == nil {
-		err = s.dialect.prepareClone(ctx, c, copied.position)
-	}
-	if err != nil {
+	defer copied.Close()
+
+	if err := c.stageClone(ctx, p, copied, j); err != nil {
 		return fmt.Errorf("%w; the data of %s is unchanged", err, s.Name)
 	}
+
 	j.replaced = true
-	if err = c.replaceData(ctx, sql.copyTo); err == nil && upgrade {
-		err = c.runClient(ctx, s, nil, nil, "mariadb-upgrade", "--force", "--upgrade-system-tables", "--skip-write-binlog")
-	}
-	if err == nil {
-		err = c.checkCopy(ctx, &copied.manifest)
-	}
-	if err != nil && !c.hasJournal() {
-		return fmt.Errorf("%w; fix that and run the command again", err)
-	}
-	if err != nil {
+	if err := c.cloner().Install(ctx, copied, upgrade); err != nil {
+		if !c.journal().Exists() {
+			return fmt.Errorf("%w; fix that and run the command again", err)
+		}
 		return err
 	}
+
 	// The primary runs the events, and their rows replicate.
 	if err := s.dialect.parkLoadedEvents(ctx, s); err != nil {
 		return err
 	}
-	if err := s.dialect.setHistory(ctx, s, p.history, copied.position); err != nil {
+
+	// Setting the history drops the cloning mark, and so completes the clone.
+	if err := s.dialect.setHistory(ctx, s, p.history, copied.Position); err != nil {
 		return err
 	}
-	c.removeJournal()
+
+	c.journal().Remove()
 	return nil
+}
+
+// stageClone takes the steps of a clone that change no data: it fetches the copy, and saves the old data for undoClone.
+func (c *Cluster) stageClone(ctx context.Context, p *server, copied *clone.Copy, j *Joined) error {
+	s := c.self
+
+	var old *clone.OldData
+	err := c.beside(ctx, p, func() error {
+		if err := c.cloner().Fetch(ctx, c.cloneServer(p), copied); err != nil {
+			return err
+		}
+
+		// An unfinished clone has dropped the old data already, and its journal must stay.
+		if !s.cloning {
+			old = c.cloner().SaveOld(ctx, j.fullDump())
+		}
+		return ctx.Err()
+	})
+	if err != nil {
+		return err
+	}
+
+	if old != nil {
+		if err := c.cloner().WriteJournal(ctx, old, c.localReplication()); err != nil {
+			return err
+		}
+	}
+
+	return s.dialect.prepareClone(ctx, c, copied.Position)
+}
+
+// fullDump returns the rescue file if it is a dump of all data, and otherwise nil.
+func (j *Joined) fullDump() *clone.OldData {
+	if j.Rescued == "" || j.Transactions > 0 {
+		return nil
+	}
+	return &clone.OldData{Image: j.saved, File: j.Rescued}
+}
+
+// localReplication returns the state of replication that undoClone restores.
+func (c *Cluster) localReplication() clone.Replication {
+	s := c.self
+
+	// Until init has taken a replica over, the replica's own binary log does not show its position.
+	unmanaged := s.source.host != "" && s.source.port != c.config.AdminPort
+
+	r := clone.Replication{History: s.history, Resumable: !unmanaged}
+	if s.source.running() {
+		r.SourceID = s.source.id
+	}
+	return r
 }
 
 func (mariaDB) prepareClone(context.Context, *Cluster, gtid.List) error { return nil }
@@ -130,4 +173,76 @@ func (s *server) forgetHistory(ctx context.Context) error {
 func (mariaDB) setHistory(ctx context.Context, s *server, history, position gtid.List) error {
 	return s.Do(ctx, "set its position", "RESET MASTER; SET GLOBAL gtid_binlog_state=?; SET GLOBAL gtid_slave_pos=?; DROP DATABASE "+session.CloningMark,
 		history.UpTo(position).String(), position.String())
+}
+
+// checkClone returns an error if copying the primary p to the local server would fail, or would block p's commits because no
+// other replica acknowledges them. The result upgrade reports whether the copy needs mariadb-upgrade.
+func (c *Cluster) checkClone(ctx context.Context, p *server) (upgrade bool, err error) {
+	s := c.self
+
+	upgrade, err = c.cloner().Check(ctx, c.cloneServer(p))
+	if err != nil {
+		return false, err
+	}
+
+	// On a member of the cluster, the primary has decided what becomes of prepared XA transactions.
+	if !s.usable() && !s.cloning {
+		if err := c.cloneServer(s).CheckXA(ctx); err != nil {
+			return false, err
+		}
+	}
+
+	// The primary has to commit alone during the load, and may do so only if all servers answer.
+	if silent := c.servers.silent(); len(silent) > 0 && c.soleWitness(p) {
+		return false, errSoleWitness(s, fmt.Errorf("%s can't be reached", silent))
+	}
+
+	return upgrade, nil
+}
+
+// openMemoryTables makes a local MySQL log that its MEMORY tables are empty, and reads the resulting history.
+func (c *Cluster) openMemoryTables(ctx context.Context) error {
+	if c.self.uuid == "" {
+		return nil
+	}
+
+	c.cloneServer(c.self).OpenMemoryTables(ctx)
+	return c.self.look(ctx)
+}
+
+// lostMemoryRows reports whether replication has failed on a server that has MEMORY tables. A restart empties those tables,
+// and MariaDB logs that locally, under the sequence number of the primary's next transaction. Starting replication again
+// would skip that transaction.
+func (s *server) lostMemoryRows(ctx context.Context) (bool, error) {
+	if s.source.applying || s.source.sqlError == "" {
+		return false, nil
+	}
+	names, err := s.Column(ctx, "name", memoryTables+" LIMIT 1")
+	return len(names) > 0, err
+}
+
+const memoryTables = `SELECT CONCAT(table_schema, '.', table_name) name FROM information_schema.tables
+	WHERE engine='MEMORY' AND table_schema ` + session.UserSchemas
+
+// prepareClone gives the local server a new UUID if another server may have transactions that it is about to lose. MySQL
+// would use their GTIDs again, and the other server would skip the new transactions without an error.
+func (mySQL) prepareClone(ctx context.Context, c *Cluster, position gtid.List) error {
+	s := c.self
+	lost := s.written(position.Lacks(s.history))
+	if len(lost) > 0 && slices.ContainsFunc(c.servers.without(s), func(other *server) bool {
+		return other.err != nil || other.holds().Behind(lost) < lost.Count()
+	}) {
+		r, err := s.One(ctx, "SELECT @@datadir folder")
+		if err != nil {
+			return err
+		}
+		if err := os.Remove(filepath.Join(r["folder"], "auto.cnf")); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return fmt.Errorf("give %s a new server_uuid: %w", s.Name, err)
+		}
+		if err := c.restart(ctx); err != nil {
+			return err
+		}
+	}
+	// A dump creates its events enabled.
+	return s.Do(ctx, "stop the event scheduler", "SET GLOBAL event_scheduler=IF(@@event_scheduler='ON', 'OFF', @@event_scheduler)")
 }

@@ -126,15 +126,28 @@ func (c *Cluster) login(ctx context.Context, m Member) (*session.Session, error)
 // aside runs job in a second session with s. So if a commit hangs in job, the first session can still end and release the
 // server's advisory lock.
 func (c *Cluster) aside(ctx context.Context, s *server, job func(*server) error) error {
-	second := &server{Member: s.Member}
-	if err := c.connect(ctx, second); err != nil {
-		if session.IsRefusal(err) {
-			return fmt.Errorf("%s: %w", s.Name, err)
-		}
-		return fmt.Errorf("%s: %s", s.Name, session.Brief(err))
+	second, err := c.connectAgain(ctx, s)
+	if err != nil {
+		return err
 	}
 	defer second.Close()
+
 	return job(second)
+}
+
+// connectAgain returns s with a new session, and without facts. The caller must close the session.
+func (c *Cluster) connectAgain(ctx context.Context, s *server) (*server, error) {
+	second := &server{Member: s.Member}
+
+	err := c.connect(ctx, second)
+	if session.IsRefusal(err) {
+		return nil, fmt.Errorf("%s: %w", s.Name, err)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %s", s.Name, session.Brief(err))
+	}
+
+	return second, nil
 }
 
 // visit rereads the state of the server s (s.facts), and reconnects if its session has failed. An error is left in s.err.

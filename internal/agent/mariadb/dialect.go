@@ -80,21 +80,10 @@ type binlogDialect interface {
 	setHistory(ctx context.Context, s *server, history, position gtid.List) error
 }
 
-// A cloneDialect copies all data of a server.
+// A cloneDialect has the steps before and after package clone loads a copy.
 type cloneDialect interface {
-	// checkCopy returns an error unless s can load a copy of p. upgrade reports whether the copy needs mariadb-upgrade.
-	checkCopy(s, p *server) (upgrade bool, err error)
-	// dump writes all data of s to w as SQL, and describes it in i.
-	dump(ctx context.Context, c *Cluster, s *server, i *image, w io.Writer) error
-	// rowsPreamble returns the statement that prepares a session for the rows of a dump.
-	rowsPreamble() string
-	// loader returns the client program that loads a dump, with its arguments.
-	loader() []string
 	// prepareClone prepares the local server for data at the given position.
 	prepareClone(ctx context.Context, c *Cluster, position gtid.List) error
-	// readLogins reads the logins that belong to the machine of s. The returned function puts the loaded accounts into force,
-	// and restores those logins as needed.
-	readLogins(ctx context.Context, c *Cluster) (restore func(context.Context) error, err error)
 	// parkLoadedEvents disables the events that a clone has loaded.
 	parkLoadedEvents(ctx context.Context, s *server) error
 }

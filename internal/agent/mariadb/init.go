@@ -87,7 +87,7 @@ func (c *Cluster) carryOut(ctx context.Context, plan *Plan, before *original) er
 	}
 	defer done()
 	j, err := c.join(ctx, plan.Clone)
-	unfinished := c.hasJournal()
+	unfinished := c.journal().Exists()
 	err = c.undoAfter(ctx, err)
 	undone := unfinished && c.self.err == nil && !c.self.cloning
 	plan.Rescued, before.replaced = j.Rescued, j.replaced && !undone

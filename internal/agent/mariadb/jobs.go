@@ -39,7 +39,7 @@ type job struct {
 
 // startDue starts the jobs that the state of c calls for.
 func (j *jobs) startDue(ctx context.Context, c *Cluster) {
-	if c.self.err == nil && c.hasJournal() {
+	if c.self.err == nil && c.journal().Exists() {
 		j.start(ctx, c, &j.undo, "undo its unfinished clone", j.undoClone)
 	}
 	p, before := c.servers.writer(), j.replicas

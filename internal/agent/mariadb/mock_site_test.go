@@ -70,7 +70,7 @@ func newSite(t *testing.T, config Config, layout string) *site {
 	s.Cluster, err = Open(config, nil)
 	must.NoError(t, err)
 	t.Cleanup(s.Close)
-	t.Cleanup(s.removeJournal)
+	t.Cleanup(s.journal().Remove)
 	for _, m := range s.mocks {
 		m.setUp(known)
 	}

@@ -56,3 +56,11 @@ func TestTLSIsVerifiedOnlyIfBothCan(t *testing.T) {
 		t.Errorf("got %v, want only the first", got)
 	}
 }
+
+func TestLastError(t *testing.T) {
+	for text, want := range map[string]string{"a\nb": "b", "a\nERROR 1: near 'x\ny'": "ERROR 1: near 'x\ny'"} {
+		if got := lastError(text); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

@@ -159,20 +159,20 @@ func (c *Cluster) checkFirst(ctx context.Context, restored bool) error {
 
 // checkReplica returns an error if the local server can't become a replica of the primary without losing data. If clone is
 // true, it checks instead that a clone can work. It also returns the primary's value of skip_name_resolve.
-func (c *Cluster) checkReplica(ctx context.Context, clone bool) (skipNames bool, err error) {
+func (c *Cluster) checkReplica(ctx context.Context, willClone bool) (skipNames bool, err error) {
 	s := c.self
 	p, err := c.needWriter(ctx)
 	if err != nil {
 		return false, err
 	}
 	_, notAddress := netip.ParseAddr(s.source.host)
-	if !clone && !s.usable() && (!s.awaitsGTIDs() || notAddress == nil && !s.follows(p)) {
+	if !willClone && !s.usable() && (!s.awaitsGTIDs() || notAddress == nil && !s.follows(p)) {
 		return false, fmt.Errorf("%s has databases, and is not an up-to-date replica of %s: let it catch up, or replace them with --clone", s.Name, p.Name)
 	}
-	if own := s.own(s.shared(p)); !clone && len(own) > 0 && s.onlyUpkeep(ctx, p) == nil {
+	if own := s.own(s.shared(p)); !willClone && len(own) > 0 && s.onlyUpkeep(ctx, p) == nil {
 		return false, fmt.Errorf("%s has transactions that %s lacks (%s): --clone saves its data and copies that of %[2]s", s.Name, p.Name, own)
 	}
-	if clone {
+	if willClone {
 		if _, err := c.checkClone(ctx, p); err != nil {
 			return false, err
 		}

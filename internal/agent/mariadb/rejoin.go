@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/clone"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
@@ -22,13 +23,13 @@ type Joined struct {
 	Rescued      string `json:"rescued,omitempty"`      // the file with what only this server had
 	Transactions int    `json:"transactions,omitempty"` // in that file; 0: it is a dump of all data
 
-	saved    image // that dump
-	replaced bool  // the old data is gone
+	saved    clone.Image // that dump
+	replaced bool        // the old data is gone
 }
 
 // Rejoin makes the local server a replica of the primary. If it has transactions of its own, Rejoin saves them in a file and
 // clones the primary. With clone, it saves all data and clones in any case.
-func (c *Cluster) Rejoin(ctx context.Context, clone bool) (Joined, error) {
+func (c *Cluster) Rejoin(ctx context.Context, forceClone bool) (Joined, error) {
 	done, err := c.config.lockRejoin(ctx, 0)
 	if errors.Is(err, errBusy) {
 		c.notify("%s is rejoining already. Waiting for that to end.", c.self.Name)
@@ -38,7 +39,7 @@ func (c *Cluster) Rejoin(ctx context.Context, clone bool) (Joined, error) {
 		return Joined{}, err
 	}
 	defer done()
-	j, err := c.rejoin(ctx, clone)
+	j, err := c.rejoin(ctx, forceClone)
 	return j, c.undoAfter(ctx, err)
 }
 
@@ -59,7 +60,7 @@ func (c *Config) lockRejoin(ctx context.Context, wait time.Duration) (func(), er
 	return func() { f.Close() }, nil
 }
 
-func (c *Cluster) rejoin(ctx context.Context, clone bool) (Joined, error) {
+func (c *Cluster) rejoin(ctx context.Context, forceClone bool) (Joined, error) {
 	c.survey(ctx)
 	if err := c.lockSelf(ctx); err != nil {
 		return Joined{}, err
@@ -71,10 +72,10 @@ func (c *Cluster) rejoin(ctx context.Context, clone bool) (Joined, error) {
 		return Joined{}, fmt.Errorf("%w: run drover mariadb init", err)
 	}
 	s := c.self
-	if !s.usable() && !s.cloning && !clone {
+	if !s.usable() && !s.cloning && !forceClone {
 		return Joined{}, fmt.Errorf("%s is not set up: run drover mariadb init", s.Name)
 	}
-	return c.join(ctx, clone)
+	return c.join(ctx, forceClone)
 }
 
 // needWriter returns the writable primary, with refreshed facts. It fails if there is none, or if the local server must
@@ -109,13 +110,13 @@ func (c *Cluster) needWriter(ctx context.Context) (*server, error) {
 
 // join makes the local server a replica of the primary, and clones the primary first if that is needed or requested. It
 // holds only the local server's advisory lock, so a long clone does not hold up a failover.
-func (c *Cluster) join(ctx context.Context, clone bool) (Joined, error) {
+func (c *Cluster) join(ctx context.Context, forceClone bool) (Joined, error) {
 	s := c.self
 	if err := c.stepDown(ctx); err != nil {
 		return Joined{}, err
 	}
 	p, err := c.needWriter(ctx)
-	if err == nil && !clone {
+	if err == nil && !forceClone {
 		err = s.forgiveFor(ctx, p)
 	}
 	if err != nil {
@@ -125,15 +126,15 @@ func (c *Cluster) join(ctx context.Context, clone bool) (Joined, error) {
 	if err != nil {
 		return Joined{}, err
 	}
-	if lost && !clone {
+	if lost && !forceClone {
 		c.notify("%s has MEMORY tables and has stopped replicating, so it needs a clone.", s.Name)
 	}
-	j := Joined{Server: s.Name, Primary: p.Name, Cloned: clone || lost || s.cloning}
+	j := Joined{Server: s.Name, Primary: p.Name, Cloned: forceClone || lost || s.cloning}
 	if j.Cloned { // before the dump, which takes long
 		if _, err := c.checkClone(ctx, p); err != nil {
 			return j, err
 		}
-		if err := s.openMemoryTables(ctx); err != nil {
+		if err := c.openMemoryTables(ctx); err != nil {
 			return j, err
 		}
 	}

@@ -3,7 +3,7 @@ package mariadb
 import (
 	"context"
 	"fmt"
-	"io"
+	"path/filepath"
 	"testing"
 
 	"github.com/drover-lvs/drover/test/must"
@@ -97,6 +97,7 @@ func TestClone(t *testing.T) {
 func killedWhileLoading(m *mock) {
 	s := m.site
 	s.dumped, m.cloning, m.source, m.witness = m.record, true, source{}, false
-	must.NoError(s.t, writeCompressed(s.oldDataFile(), func(io.Writer) error { return nil }))
-	must.NoError(s.t, writeText(s.journalFile(), 0o600, `{"format":1,"history":"0-1-100","position":"0-1-100","source":1,"limits":{"bytes":"1024","trust":"0"}}`))
+	base := filepath.Join(s.config.RescueFolder, s.self.Name+"-clone")
+	must.NoError(s.t, writeText(base+".sql.zst", 0o600, "")) // an empty dump
+	must.NoError(s.t, writeText(base+".json", 0o600, `{"format":1,"history":"0-1-100","position":"0-1-100","source":1,"limits":{"bytes":"1024","trust":"0"}}`))
 }

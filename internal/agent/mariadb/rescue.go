@@ -54,7 +54,9 @@ func (c *Cluster) rescue(ctx context.Context, p *server, j *Joined) (err error) 
 // save writes the transactions of t to w as SQL. If t has no files, it writes a dump of all data.
 func (c *Cluster) save(ctx context.Context, t tail, j *Joined, w io.Writer) error {
 	if len(t.files) == 0 {
-		return c.dump(ctx, c.self, &j.saved, w)
+		var err error
+		j.saved, err = c.cloner().Dump(ctx, w)
+		return err
 	}
 	return c.self.dialect.saveTail(ctx, c, t, w)
 }

@@ -176,7 +176,7 @@ func (c *Cluster) verifyProblems() (list []Problem) {
 	v, primary := c.servers.verified(), c.servers.latest().name
 	for _, s := range c.servers.usable() {
 		if d, marked := v.Differing[s.Name]; marked {
-			list = append(list, problem(s.Name, "DIFFERS", v.cure(s.Name, primary), "differs from %s: %s", d.From, summarize(d.Findings, d.Total))...)
+			list = append(list, problem(s.Name, "DIFFERS", v.cure(s.Name, primary), "differs from %s: %s", d.From, compare.Summarize(d.Findings, d.Total))...)
 		}
 	}
 	if c.config.VerifyEvery > 0 && v.Failures > 1 {

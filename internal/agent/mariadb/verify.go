@@ -169,3 +169,18 @@ func (s *server) checkApplies(p *server) error {
 	}
 	return nil
 }
+
+// scope returns what a comparison of the given servers covers.
+func (c *Cluster) scope(ctx context.Context, l servers) (compare.Scope, error) {
+	login, err := c.self.One(ctx, "SELECT CURRENT_USER() name")
+	return compare.Scope{
+		MySQL: c.self.uuid != "", Schemas: session.UserSchemas, Login: login["name"], Start: time.Now(), Skip: c.config.skips,
+		Mixed: slices.ContainsFunc(l, func(s *server) bool { return s.Version.Series() != l[0].Version.Series() }),
+	}, err
+}
+
+func (c *Config) skips(o compare.Object) bool { return matches(c.VerifySkip, o.Path()) }
+
+func matches(patterns []glob.Pattern, name string) bool {
+	return slices.ContainsFunc(patterns, func(p glob.Pattern) bool { return p.Match(name) })
+}

@@ -5,6 +5,7 @@ package compare
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -100,3 +101,15 @@ func mismatches[K, V comparable](source, copied map[K]V) map[K]pair[V] {
 }
 
 func (o Object) sql() string { return sqlconn.QuoteName(o.Database, o.Name) }
+
+// Summarize names the first of total findings.
+func Summarize(found []Finding, total int) string {
+	var texts []string
+	for _, f := range found[:min(len(found), 3)] {
+		texts = append(texts, f.String())
+	}
+	if more := total - len(texts); more > 0 {
+		texts = append(texts, fmt.Sprintf("and %d more", more))
+	}
+	return strings.Join(texts, "; ")
+}

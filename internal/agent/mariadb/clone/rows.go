@@ -1,4 +1,4 @@
-package mariadb
+package clone
 
 import (
 	"context"
@@ -31,14 +31,14 @@ SET @current_end=` + currentEnd + ";\n"
 const currentEnd = "COALESCE(FROM_UNIXTIME(4294967295.999999), FROM_UNIXTIME(2147483647.999999))"
 
 // beginSnapshot starts a transaction with a consistent snapshot.
-func (s *server) beginSnapshot(ctx context.Context) error {
+func (s *Server) beginSnapshot(ctx context.Context) error {
 	return s.Exec(ctx, compare.Settings+"; SET net_write_timeout=3600, wait_timeout=3600; START TRANSACTION WITH CONSISTENT SNAPSHOT")
 }
 
 // snapshotPosition returns the GTID position of the session's snapshot. MariaDB passes it through variables that all sessions
 // share, so another session that reads any status, as a role check does, can replace it with a later one. A clone would then
 // lack the transactions in between. So an answer counts only after it has come several times in a row.
-func (s *server) snapshotPosition(ctx context.Context) (gtid.List, error) {
+func (s *Server) snapshotPosition(ctx context.Context) (gtid.List, error) {
 	const repeats, attempts = 8, 1000
 	var last sqlconn.Row
 	same := 0
@@ -59,7 +59,7 @@ func (s *server) snapshotPosition(ctx context.Context) (gtid.List, error) {
 
 // tables returns the user tables in two lists: those that a consistent snapshot covers (InnoDB tables and sequences), and
 // all others. It skips engines that keep their rows in other tables, such as FEDERATED.
-func (s *server) tables(ctx context.Context) (covered, others []sqlconn.Row, err error) {
+func (s *Server) tables(ctx context.Context) (covered, others []sqlconn.Row, err error) {
 	err = s.Each(ctx, func(r sqlconn.Row) {
 		if r["engine"] == "InnoDB" || r["type"] == "SEQUENCE" {
 			covered = append(covered, r)
@@ -75,8 +75,8 @@ func (s *server) tables(ctx context.Context) (covered, others []sqlconn.Row, err
 func tableName(table sqlconn.Row) string { return sqlconn.QuoteName(table["db"], table["name"]) }
 
 // writeRows writes the rows of tables as SQL, and adds their checksums to the image.
-func (s *server) writeRows(ctx context.Context, w io.Writer, tables []sqlconn.Row, i *image) error {
-	if _, err := io.WriteString(w, s.dialect.rowsPreamble()); err != nil {
+func (s *Server) writeRows(ctx context.Context, w io.Writer, tables []sqlconn.Row, i *Image) error {
+	if _, err := io.WriteString(w, s.dialect().rowsPreamble()); err != nil {
 		return err
 	}
 	for _, t := range tables {
@@ -141,7 +141,7 @@ func (c column) appendValue(b []byte, value string, present bool) []byte {
 }
 
 // columns returns the columns of table that an INSERT can set.
-func (s *server) columns(ctx context.Context, table sqlconn.Row, exact bool) (list []column, err error) {
+func (s *Server) columns(ctx context.Context, table sqlconn.Row, exact bool) (list []column, err error) {
 	start, end, timed := "row_start", "row_end", true
 	err = s.Each(ctx, func(r sqlconn.Row) {
 		switch r["formula"] {
@@ -166,7 +166,7 @@ func (s *server) columns(ctx context.Context, table sqlconn.Row, exact bool) (li
 	return list, err
 }
 
-func (s *server) writeTable(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
+func (s *Server) writeTable(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
 	columns, err := s.columns(ctx, table, exact)
 	if err != nil {
 		return err

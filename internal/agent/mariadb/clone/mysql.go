@@ -1,4 +1,4 @@
-package mariadb
+package clone
 
 import (
 	"bytes"
@@ -6,13 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
-	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
@@ -20,9 +17,9 @@ import (
 // A clone of MySQL is a dump, as that of MariaDB. CLONE INSTANCE would drop the old data before the copy has arrived, and
 // leave MyISAM tables empty.
 
-func (mySQL) checkCopy(s, p *server) (bool, error) {
+func (mySQL) checkCopy(s, p *Server) (bool, error) {
 	if ours, theirs := s.Version.Series(), p.Version.Series(); ours != theirs {
-		return false, fmt.Errorf("MySQL %s can't load a copy of %s, which runs %s: bring both to the same series first", ours, p.Name, theirs)
+		return false, fmt.Errorf("MySQL %s can't load a copy of %s, which runs %s: bring both to the same series first", ours, p.ServerName, theirs)
 	}
 	return false, needPrograms("install MySQL's client programs", "mysql", "mysqldump")
 }
@@ -43,7 +40,7 @@ var systemTables = []string{
 }
 
 // dump writes definitions, rows, accounts, and last the triggers and events.
-func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.Writer) error {
+func (m mySQL) dump(ctx context.Context, c *Cloner, s *Server, i *Image, w io.Writer) error {
 	if err := s.checkKeysShown(ctx); err != nil {
 		return err
 	}
@@ -52,19 +49,19 @@ func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.W
 		if len(databases) == 0 {
 			return nil
 		}
-		return c.runClient(ctx, s, nil, w, "mysqldump", slices.Concat(options, []string{
+		return s.RunClient(ctx, nil, w, "mysqldump", slices.Concat(options, []string{
 			"--no-data", "--skip-lock-tables", "--no-tablespaces", "--set-gtid-purged=OFF", "--column-statistics=0",
 			"--default-character-set=utf8mb4", "--databases", "--",
 		}, databases)...)
 	}
-	err := c.aside(ctx, s, func(reader *server) error {
+	err := s.withSession(ctx, func(reader *Server) error {
 		var tables []sqlconn.Row
-		err := c.aside(ctx, s, func(freezer *server) (err error) {
+		err := s.withSession(ctx, func(freezer *Server) (err error) {
 			if err := freezer.freeze(ctx); err != nil {
 				return err
 			}
 			tables, err = c.snapshot(ctx, s, reader, i, func() (err error) {
-				if i.position, err = freezer.ExecutedGTIDs(ctx); err == nil {
+				if i.Position, err = freezer.ExecutedGTIDs(ctx); err == nil {
 					databases, err = freezer.Databases(ctx)
 				}
 				return errors.Join(err, freezer.Do(ctx, "let commits go on", "UNLOCK TABLES"))
@@ -108,11 +105,11 @@ func (m mySQL) dump(ctx context.Context, c *Cluster, s *server, i *image, w io.W
 }
 
 // checkKeysShown returns an error if s hides the primary keys that it has generated. A dump would then lack those columns.
-func (s *server) checkKeysShown(ctx context.Context) error {
+func (s *Server) checkKeysShown(ctx context.Context) error {
 	const name = "show_gipk_in_create_table_and_information_schema"
 	v, err := s.Variables(ctx, "SHOW GLOBAL VARIABLES LIKE '"+name+"'")
 	if v[name] == "OFF" {
-		return fmt.Errorf("%s hides generated primary keys from a copy: there, run SET GLOBAL %s=ON", s.Name, name)
+		return fmt.Errorf("%s hides generated primary keys from a copy: there, run SET GLOBAL %s=ON", s.ServerName, name)
 	}
 	return err
 }
@@ -123,7 +120,7 @@ var endOfBody = lazy.Compile(`(?m);?\s*(\*/ ?;;)$`)
 
 // freeze blocks all commits until UNLOCK TABLES, because MySQL does not report the position of a snapshot. It first waits
 // for long statements to end: all other statements would queue behind the lock while it waits for them.
-func (s *server) freeze(ctx context.Context) error {
+func (s *Server) freeze(ctx context.Context) error {
 	err := session.Poll(ctx, session.StatementTimeout, func() (bool, error) {
 		r, err := s.One(ctx, `SELECT COUNT(*) n FROM information_schema.processlist
 			WHERE command IN ('Query', 'Execute') AND time > 1 AND info IS NOT NULL AND state<>'User lock'`)
@@ -138,13 +135,13 @@ func (s *server) freeze(ctx context.Context) error {
 		return true, err
 	})
 	if errors.Is(err, session.ErrTooSlow) {
-		return fmt.Errorf("%s: a long statement, LOCK TABLES or a waiting commit is in the way (see SHOW PROCESSLIST)", s.Name)
+		return fmt.Errorf("%s: a long statement, LOCK TABLES or a waiting commit is in the way (see SHOW PROCESSLIST)", s.ServerName)
 	}
 	return err
 }
 
 // writeSystemTables writes the accounts as one transaction, so that an interrupted load locks nobody out.
-func (s *server) writeSystemTables(ctx context.Context, w io.Writer) error {
+func (s *Server) writeSystemTables(ctx context.Context, w io.Writer) error {
 	if _, err := io.WriteString(w, "BEGIN;\n"); err != nil {
 		return err
 	}
@@ -161,32 +158,9 @@ func (s *server) writeSystemTables(ctx context.Context, w io.Writer) error {
 	return err
 }
 
-// prepareClone gives the local server a new UUID if another server may have transactions that it is about to lose. MySQL
-// would use their GTIDs again, and the other server would skip the new transactions without an error.
-func (mySQL) prepareClone(ctx context.Context, c *Cluster, position gtid.List) error {
-	s := c.self
-	lost := s.written(position.Lacks(s.history))
-	if len(lost) > 0 && slices.ContainsFunc(c.servers.without(s), func(other *server) bool {
-		return other.err != nil || other.holds().Behind(lost) < lost.Count()
-	}) {
-		r, err := s.One(ctx, "SELECT @@datadir folder")
-		if err != nil {
-			return err
-		}
-		if err := os.Remove(filepath.Join(r["folder"], "auto.cnf")); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return fmt.Errorf("give %s a new server_uuid: %w", s.Name, err)
-		}
-		if err := c.restart(ctx); err != nil {
-			return err
-		}
-	}
-	// A dump creates its events enabled.
-	return s.Do(ctx, "stop the event scheduler", "SET GLOBAL event_scheduler=IF(@@event_scheduler='ON', 'OFF', @@event_scheduler)")
-}
-
 // readLogins always keeps the password of debian-sys-maint, which Ubuntu's package has in a file on each machine.
-func (mySQL) readLogins(ctx context.Context, c *Cluster) (func(context.Context) error, error) {
-	s := c.self
+func (mySQL) readLogins(ctx context.Context, c *Cloner) (func(context.Context) error, error) {
+	s := c.Local
 	var accounts []sqlconn.Row
 	err := s.Each(ctx, func(r sqlconn.Row) { accounts = append(accounts, r) }, `SELECT Host, User, plugin, HEX(authentication_string) hash,
 		CONCAT(User, '@', Host)=CURRENT_USER() ours FROM mysql.user HAVING ours OR User='debian-sys-maint'`)

@@ -1,4 +1,4 @@
-package mariadb
+package clone
 
 import (
 	"testing"
@@ -18,13 +18,5 @@ func TestZoneTests(t *testing.T) {
 	}
 	if got, want := zoneTests(columns, true), "`a` <=> (DATE(`at`)) AND `b` <=> (from_unixtime(1,'%d'))"; got != want {
 		t.Errorf("got %s, want %s", got, want)
-	}
-}
-
-func TestLastError(t *testing.T) {
-	for text, want := range map[string]string{"a\nb": "b", "a\nERROR 1: near 'x\ny'": "ERROR 1: near 'x\ny'"} {
-		if got := lastError(text); got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
 	}
 }

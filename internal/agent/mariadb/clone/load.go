@@ -1,4 +1,4 @@
-package mariadb
+package clone
 
 import (
 	"context"
@@ -23,20 +23,19 @@ func (mariaDB) loader() []string {
 
 // replaceData drops all data of the local server, and loads the SQL that dump writes. It leaves the database
 // cloningMark in place, for setHistory to drop.
-func (c *Cluster) replaceData(ctx context.Context, dump func(io.Writer) error, options ...string) error {
-	return c.self.dialect.override(ctx, c.self, func() error { return c.dropAndLoad(ctx, dump, options...) })
+func (c *Cloner) replaceData(ctx context.Context, dump func(io.Writer) error, options ...string) error {
+	return c.AllowWrites(ctx, func() error { return c.dropAndLoad(ctx, dump, options...) })
 }
 
-func (c *Cluster) dropAndLoad(ctx context.Context, dump func(io.Writer) error, options ...string) error {
-	s := c.self
-	loadAccounts, err := s.dialect.readLogins(ctx, c)
+func (c *Cloner) dropAndLoad(ctx context.Context, dump func(io.Writer) error, options ...string) error {
+	s := c.Local
+	loadAccounts, err := s.dialect().readLogins(ctx, c)
 	if err != nil {
-		return fmt.Errorf("%s: read its account: %w", s.Name, err)
+		return fmt.Errorf("%s: read its account: %w", s.ServerName, err)
 	}
-	if err := s.forgetHistory(ctx); err != nil {
+	if err := c.Reset(ctx); err != nil {
 		return err
 	}
-	s.dropClients(ctx)
 	if err := s.rollBackPrepared(ctx); err != nil {
 		return err
 	}
@@ -56,7 +55,7 @@ func (c *Cluster) dropAndLoad(ctx context.Context, dump func(io.Writer) error, o
 }
 
 // dropDatabase leaves the database in place if its folder has other files, as from SELECT INTO OUTFILE. A dump replaces its tables.
-func (s *server) dropDatabase(ctx context.Context, name string) error {
+func (s *Server) dropDatabase(ctx context.Context, name string) error {
 	const errNotEmpty = 1010
 	was, err := s.One(ctx, "SELECT default_collation_name c FROM information_schema.schemata WHERE schema_name=?", name)
 	if err == nil {
@@ -68,8 +67,8 @@ func (s *server) dropDatabase(ctx context.Context, name string) error {
 	return err
 }
 
-func (mariaDB) readLogins(ctx context.Context, c *Cluster) (func(context.Context) error, error) {
-	account, err := c.self.One(ctx, "SELECT Host, User, Priv FROM mysql.global_priv WHERE CONCAT(User, '@', Host)=CURRENT_USER()")
+func (mariaDB) readLogins(ctx context.Context, c *Cloner) (func(context.Context) error, error) {
+	account, err := c.Local.One(ctx, "SELECT Host, User, Priv FROM mysql.global_priv WHERE CONCAT(User, '@', Host)=CURRENT_USER()")
 	if sqlconn.IsError(err, sqlconn.CodeNoTable) { // a load was killed
 		err = nil
 	}
@@ -78,22 +77,19 @@ func (mariaDB) readLogins(ctx context.Context, c *Cluster) (func(context.Context
 
 // lockedOut reports whether Drover can't log in with the loaded accounts. If so, it tells the operator that its account
 // keeps the old password.
-func (c *Cluster) lockedOut(ctx context.Context, account sqlconn.Row) bool {
-	conn, _, err := c.config.dialLocal(ctx)
-	if err == nil {
-		conn.Close()
-	}
+func (c *Cloner) lockedOut(ctx context.Context, account sqlconn.Row) bool {
+	err := c.TryLogin(ctx)
 	if !session.IsLoginError(err) || account == nil {
 		return false
 	}
-	c.notify("%s@%s keeps the password that it had on %s.", account["User"], account["Host"], c.self.Name)
+	c.Notify("%s@%s keeps the password that it had on %s.", account["User"], account["Host"], c.Local.ServerName)
 	return true
 }
 
 // loadAccounts runs FLUSH PRIVILEGES, so that the accounts loaded from a dump take effect. If Drover then can't log in, it
 // restores its login's old row of mysql.global_priv (account), and with it the old password.
-func (c *Cluster) loadAccounts(ctx context.Context, account sqlconn.Row) error {
-	s := c.self
+func (c *Cloner) loadAccounts(ctx context.Context, account sqlconn.Row) error {
+	s := c.Local
 	if err := s.Do(ctx, "load the accounts", "FLUSH LOCAL PRIVILEGES"); err != nil {
 		return err
 	}
@@ -108,35 +104,35 @@ const readLoadLimits = "SELECT @@global.max_allowed_packet bytes, @@global.log_b
 	"@@global.innodb_default_row_format format"
 
 // load runs the SQL that dump writes on the local server, outside the binary log.
-func (c *Cluster) load(ctx context.Context, dump func(io.Writer) error, options ...string) error {
-	c.meter.Begin("loading "+c.self.Name, 0, progress.Bytes)
-	limit, err := c.self.One(ctx, readLoadLimits)
+func (c *Cloner) load(ctx context.Context, dump func(io.Writer) error, options ...string) error {
+	c.Meter.Begin("loading "+c.Local.ServerName, 0, progress.Bytes)
+	limit, err := c.Local.One(ctx, readLoadLimits)
 	if err != nil {
 		return err
 	}
-	if old, _, _, err := c.readJournal(); err == nil && old.Limits != nil { // a killed load has not set them back
+	if old, err := c.journal().read(); err == nil && old.Limits != nil { // a killed load has not set them back
 		limit = old.Limits
 	}
 	// A row is longer as SQL than it was when the primary accepted it. MySQL refuses a function that is not declared
 	// deterministic, even in a session without the binary log. And a table may be too wide for an older row format.
 	const set = "SET GLOBAL max_allowed_packet=?, GLOBAL log_bin_trust_function_creators=?, GLOBAL innodb_default_row_format=?"
-	if err := c.self.Do(ctx, "allow long rows and all functions", set, 1<<30, 1, "dynamic"); err != nil {
+	if err := c.Local.Do(ctx, "allow long rows and all functions", set, 1<<30, 1, "dynamic"); err != nil {
 		return err
 	}
-	defer c.self.Exec(context.WithoutCancel(ctx), set, limit.Uint("bytes"), limit.Uint("trust"), limit["format"]) //nolint:errcheck // a restart sets them back too
+	defer c.Local.Exec(context.WithoutCancel(ctx), set, limit.Uint("bytes"), limit.Uint("trust"), limit["format"]) //nolint:errcheck // a restart sets them back too
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	r, w := io.Pipe()
 	dumped := make(chan struct{})
 	go func() {
 		defer close(dumped)
-		if err := dump(io.MultiWriter(w, c.meter)); err != nil {
+		if err := dump(io.MultiWriter(w, c.Meter)); err != nil {
 			fail(err)
 		}
 		w.Close()
 	}()
-	loader := c.self.dialect.loader()
-	if err := c.runClient(ctx, c.self, r, nil, loader[0], slices.Concat(loader[1:], loadOptions, options)...); err != nil {
+	loader := c.Local.dialect().loader()
+	if err := c.Local.RunClient(ctx, r, nil, loader[0], slices.Concat(loader[1:], loadOptions, options)...); err != nil {
 		fail(err)
 	}
 	r.Close()

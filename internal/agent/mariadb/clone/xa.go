@@ -1,4 +1,4 @@
-package mariadb
+package clone
 
 import (
 	"context"
@@ -28,7 +28,7 @@ func awaitXA(ctx context.Context, job func() error) (err error) {
 }
 
 // prepared returns the IDs of the prepared XA transactions, as SQL.
-func (s *server) prepared(ctx context.Context) (ids []string, err error) {
+func (s *Server) prepared(ctx context.Context) (ids []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, session.StatementTimeout)
 	defer cancel()
 	err = s.Each(ctx, func(r sqlconn.Row) {
@@ -38,16 +38,17 @@ func (s *server) prepared(ctx context.Context) (ids []string, err error) {
 	return ids, err
 }
 
-func (s *server) refusePrepared(ctx context.Context) error {
+// CheckXA returns an error if the server has a prepared XA transaction.
+func (s *Server) CheckXA(ctx context.Context) error {
 	ids, err := s.prepared(ctx)
 	if len(ids) > 0 {
-		return fmt.Errorf("%s %w", s.Name, errPrepared)
+		return fmt.Errorf("%s %w", s.ServerName, errPrepared)
 	}
 	return err
 }
 
 // watchXA runs job, and reports whether a transaction may have been in the prepared state meanwhile.
-func (s *server) watchXA(ctx context.Context, job func() error) (bool, error) {
+func (s *Server) watchXA(ctx context.Context, job func() error) (bool, error) {
 	const counters = "SHOW GLOBAL STATUS WHERE variable_name IN ('Com_xa_commit', 'Com_xa_rollback')"
 	before, err1 := s.Variables(ctx, counters)
 	first, err2 := s.prepared(ctx)
@@ -60,7 +61,7 @@ func (s *server) watchXA(ctx context.Context, job func() error) (bool, error) {
 }
 
 // rollBackPrepared frees the tables of a server whose data is about to be replaced. Such a transaction outlives its session.
-func (s *server) rollBackPrepared(ctx context.Context) error {
+func (s *Server) rollBackPrepared(ctx context.Context) error {
 	const errRolledBack = 1402 // MariaDB's answer if the transaction has changed nothing
 	ids, err := s.prepared(ctx)
 	for _, id := range ids {

@@ -1,4 +1,4 @@
-package mariadb
+package clone
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 )
 
 // dumpTables runs a dump of definitions, and repairs it. The dump's own sql_mode would refuse a default such as 31 February.
-func (c *Cluster) dumpTables(ctx context.Context, s *server, w io.Writer, dump func(io.Writer) error) error {
+func (c *Cloner) dumpTables(ctx context.Context, s *Server, w io.Writer, dump func(io.Writer) error) error {
 	var text strings.Builder
 	if err := dump(&text); err != nil {
 		return err
@@ -28,8 +28,8 @@ func (c *Cluster) dumpTables(ctx context.Context, s *server, w io.Writer, dump f
 }
 
 // redefine writes SQL that replaces the empty tables whose definitions a dump program gets wrong.
-func (c *Cluster) redefine(ctx context.Context, s *server, w io.Writer) error {
-	return c.aside(ctx, s, func(s *server) error {
+func (c *Cloner) redefine(ctx context.Context, s *Server, w io.Writer) error {
+	return s.withSession(ctx, func(s *Server) error {
 		columns := map[string][]sqlconn.Row{}
 		err := s.Exec(ctx, compare.Settings+"; SET default_tmp_storage_engine=InnoDB /*!80013 , sql_require_primary_key=0 */")
 		if err != nil {
@@ -49,7 +49,7 @@ func (c *Cluster) redefine(ctx context.Context, s *server, w io.Writer) error {
 	})
 }
 
-func (s *server) redefineTable(ctx context.Context, w io.Writer, name string, columns []sqlconn.Row) error {
+func (s *Server) redefineTable(ctx context.Context, w io.Writer, name string, columns []sqlconn.Row) error {
 	shown, err := s.One(ctx, "SHOW CREATE TABLE "+name)
 	create := tabledef.Fillable(shown["Create Table"])
 	if create == "" { // a view
@@ -63,13 +63,13 @@ func (s *server) redefineTable(ctx context.Context, w io.Writer, name string, co
 			return err
 		}
 	}
-	_, err = fmt.Fprintf(w, "%sUSE %s;\nDROP TABLE %s;\n%s;\n", s.dialect.rowsPreamble(), sqlconn.QuoteName(t.Database), name, create)
+	_, err = fmt.Fprintf(w, "%sUSE %s;\nDROP TABLE %s;\n%s;\n", s.dialect().rowsPreamble(), sqlconn.QuoteName(t.Database), name, create)
 	return err
 }
 
 // writeDefiners lets a view be built on another before the dump's accounts are in force: the other's definer must exist, and be able
 // to read the databases that it names. The dump's accounts then replace these.
-func (s *server) writeDefiners(ctx context.Context, w io.Writer, login string) error {
+func (s *Server) writeDefiners(ctx context.Context, w io.Writer, login string) error {
 	var views []sqlconn.Row
 	databases, err1 := s.Databases(ctx)
 	err2 := s.Each(ctx, func(r sqlconn.Row) { views = append(views, r) },

@@ -1,4 +1,4 @@
-package mariadb
+package clone
 
 import (
 	"cmp"
@@ -17,7 +17,7 @@ import (
 const utc = "+00:00"
 
 // writeInZone writes a table's rows in the time zone in which a load computes their generated columns as they are stored.
-func (s *server) writeInZone(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
+func (s *Server) writeInZone(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
 	zone, err := s.findZone(ctx, table)
 	switch {
 	case err != nil:
@@ -35,7 +35,7 @@ func (s *server) writeInZone(ctx context.Context, w io.Writer, table sqlconn.Row
 }
 
 // findZone tries UTC, the server's zone, and then each offset. It returns "" if none fits.
-func (s *server) findZone(ctx context.Context, table sqlconn.Row) (found string, err error) {
+func (s *Server) findZone(ctx context.Context, table sqlconn.Row) (found string, err error) {
 	var columns []sqlconn.Row
 	err = s.Each(ctx, func(r sqlconn.Row) { columns = append(columns, r) }, `SELECT column_name name, data_type type, extra extra, generation_expression formula,
 		@@global.time_zone zone FROM information_schema.columns WHERE table_schema=? AND table_name=?`, table["db"], table["name"])
