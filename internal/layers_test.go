@@ -138,13 +138,16 @@ var layers = []layer{
 	{"agent/checkup", agentPart("daemon/status", "daemon/problem", "doctor", "agent/realserver", "lvs", "lvs/firewall")},
 	{"agent/filesync", agentPart("sys/atomicfile", "sys/sleep", "net/remote")},
 	{"agent/mariadb/session", []string{"sys/sleep", "net/flavor", "net/gtid", "net/sqlconn"}},
+	{"agent/mariadb/topology", []string{"net/gtid", "cluster", "agent/wire"}},
+	{"agent/mariadb/decide", []string{"net/sqlconn", "cluster", "agent/mariadb/session", "agent/mariadb/topology"}},
 	{"agent/mariadb/compare", []string{"net/sqlconn"}},
 	{"agent/mariadb/clone", []string{
 		"text/progress", "sys/atomicfile", "net/flavor", "net/gtid", "net/sqlconn", "agent/tabledef", "agent/mariadb/session", "agent/mariadb/compare",
 	}},
 	{"agent/mariadb", agentPart(
-		"agent/mariadb/session", "agent/mariadb/compare", "agent/mariadb/clone",
-		"sys/atomicfile", "sys/sleep", "text/charset", "net/flavor", "net/gtid", "net/sqlconn", "net/remote")},
+		"agent/mariadb/session", "agent/mariadb/topology", "agent/mariadb/decide", "agent/mariadb/compare", "agent/mariadb/clone",
+		"sys/atomicfile", "sys/sleep", "text/charset", "net/flavor", "net/gtid", "net/sqlconn", "net/remote",
+	)},
 	{"agent/backup", agentPart("agent/tabledef", "sys/atomicfile", "sys/sleep", "text/charset", "net/flavor", "net/gtid", "net/sqlconn", "net/remote")},
 	{"agent/locks", agentPart("sys/sleep")},
 	{"agent/member", agentPart("sys/atomicfile", "sys/sleep", "net/remote", "daemon/status")},

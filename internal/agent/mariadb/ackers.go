@@ -8,16 +8,9 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
-
-// ackers lists the hosts that may acknowledge the primary's commits. The primary stores it in the replicated table
-// drover.notes. MariaDB accepts the first acknowledgement from any replica, so a failover is safe only if it reaches all
-// these hosts, whatever the configuration lists.
-type ackers struct {
-	Servers   []string `json:"servers"`             // addresses that have Drover's replication account
-	Strangers []string `json:"strangers,omitempty"` // USER@HOST of other replicas that were seen with semi-sync on
-}
 
 // A reader is a connection that reads a server's binary log.
 type reader struct{ id, user, host string }
@@ -77,19 +70,12 @@ func (a *audience) resolve(ctx context.Context, host string) string {
 	return host
 }
 
-func (l servers) at(address string) *server {
-	if i := slices.IndexFunc(l, func(s *server) bool { return s.Address.String() == address }); i >= 0 {
-		return l[i]
-	}
-	return nil
-}
-
 // nextAckers updates the list of hosts that may acknowledge commits. It takes the previous list, and the connections that
 // read the primary's binary log.
 //
 // A server stays listed until its account is dropped. A replica outside the cluster (stranger) stays until it is seen with
 // semi-sync off. If it has only disconnected, it could come back at a time when an updated list can't reach the replicas.
-func (l servers) nextAckers(last ackers, a audience) (next ackers) {
+func (l servers) nextAckers(last topology.Ackers, a audience) (next topology.Ackers) {
 	var foreign, connected []string
 	atLeast, atMost := 0, 0 // bounds on how many of Drover's replicas acknowledge
 	for _, r := range a.readers {
@@ -103,9 +89,9 @@ func (l servers) nextAckers(last ackers, a audience) (next ackers) {
 			continue
 		}
 		connected = append(connected, r.host)
-		if s == nil || s.err != nil {
+		if s == nil || s.Err != nil {
 			atMost++
-		} else if s.acking && s.source.io == "Yes" {
+		} else if s.Acking && s.Source.IO == "Yes" {
 			atLeast, atMost = atLeast+1, atMost+1
 		}
 	}
@@ -128,15 +114,15 @@ func (l servers) nextAckers(last ackers, a audience) (next ackers) {
 
 // observeAckers reads the replication connections of the primary p. It returns the updated list of hosts that may
 // acknowledge p's commits, for p to store in drover.notes.
-func (c *Cluster) observeAckers(ctx context.Context, p *server) (ackers, error) {
-	var last ackers
-	p.record.notes.get(ackersNote, &last)
+func (c *Cluster) observeAckers(ctx context.Context, p *server) (topology.Ackers, error) {
+	var last topology.Ackers
+	p.Record.Notes.Get(topology.AckersNote, &last)
 	a, err := p.readAudience(ctx)
 	if err != nil {
 		return last, err
 	}
 	for i, r := range a.readers { // a replica that init has yet to take over is no stranger
-		if !p.semiSync && r.user != replicaAccount && c.servers.at(a.resolve(ctx, r.host)) != nil {
+		if !p.SemiSync && r.user != replicaAccount && c.servers.at(a.resolve(ctx, r.host)) != nil {
 			a.readers[i] = reader{r.id, replicaAccount, a.resolve(ctx, r.host)}
 		}
 	}
@@ -149,26 +135,9 @@ func (c *Cluster) observeAckers(ctx context.Context, p *server) (ackers, error) 
 	return c.servers.nextAckers(last, a), nil
 }
 
-// unlisted returns the addresses that have Drover's replication account (a.Servers) but are not in drover.conf.
-func (l servers) unlisted(a ackers) []string {
-	return slices.DeleteFunc(slices.Clone(a.Servers), func(host string) bool { return l.at(host) != nil })
-}
-
-// outsiders returns a warning for each host that is not in drover.conf but may have acknowledged semi-sync commits. Its
-// argument is the primary's stored list of the hosts that may acknowledge.
-func (l servers) outsiders(a ackers) (risks []string) {
-	for _, host := range l.unlisted(a) {
-		risks = append(risks, host+" is not in drover.conf, and may have acknowledged commits")
-	}
-	for _, name := range a.Strangers {
-		risks = append(risks, "the replica "+name+" may have acknowledged commits")
-	}
-	return risks
-}
-
-func (l servers) ackerProblems(p *server, a ackers) (list []Problem) {
+func (l servers) ackerProblems(p *server, a topology.Ackers) (list []Problem) {
 	init := "on " + p.Name + ", run: drover mariadb init"
-	if hosts := l.unlisted(a); len(hosts) > 0 {
+	if hosts := l.states().Unlisted(a); len(hosts) > 0 {
 		list = problem(p.Name, "UNLISTED", "list it and reload the agents, or shut it out: "+init,
 			"accepts acknowledgements from %s, which drover.conf does not list, so a failover could lose commits", strings.Join(hosts, ", "))
 	}

@@ -5,21 +5,23 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
 func TestNextAckers(t *testing.T) {
 	pair, three := []string{"192.0.2.1", "192.0.2.2"}, []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"}
 	db2, db3 := reader{user: replicaAccount, host: "192.0.2.2"}, reader{user: replicaAccount, host: "192.0.2.3"}
 	other, dump := reader{user: "repl", host: "192.0.2.9"}, reader{user: "root", host: "localhost"}
-	clean, marked := ackers{Servers: pair}, ackers{pair, []string{"repl@192.0.2.9"}}
+	clean, marked := topology.Ackers{Servers: pair}, topology.Ackers{Servers: pair, Strangers: []string{"repl@192.0.2.9"}}
 	for _, c := range []struct {
 		name     string
-		last     ackers
+		last     topology.Ackers
 		audience audience
 		silent   bool // db2 does not answer
-		want     ackers
+		want     topology.Ackers
 	}{
-		{"only the listed replica", ackers{}, audience{pair, []reader{db2}, 1}, false, clean},
+		{"only the listed replica", topology.Ackers{}, audience{pair, []reader{db2}, 1}, false, clean},
 		{"mariadb-binlog and an asynchronous replica", clean, audience{pair, []reader{db2, dump, other}, 1}, false, clean},
 		{"the same while the replica is silent", clean, audience{pair, []reader{db2, other}, 1}, true, clean},
 		{"the replica has connected twice", clean, audience{pair, []reader{db2, db2, other}, 2}, false, clean},
@@ -29,18 +31,18 @@ func TestNextAckers(t *testing.T) {
 		{"the stranger has left", marked, audience{pair, []reader{db2}, 1}, false, marked},
 		{"the stranger has turned semi-sync off", marked, audience{pair, []reader{db2, other}, 1}, false, clean},
 		{"either could be the one", marked, audience{pair, []reader{db2, other}, 1}, true, marked},
-		{"a removed server is connected", ackers{}, audience{three, []reader{db2, db3}, 2}, false, ackers{Servers: three}},
-		{"a removed server is away", ackers{Servers: three}, audience{three, []reader{db2}, 1}, false, ackers{Servers: three}},
-		{"a removed server has lost its account", ackers{Servers: three}, audience{pair, []reader{db2}, 1}, false, clean},
-		{"its connection has outlived the account", clean, audience{pair, []reader{db2, db3}, 2}, false, ackers{pair, []string{"drover_replica@192.0.2.3"}}},
-		{"an account that was never seen in use", ackers{}, audience{three, []reader{db2}, 1}, false, clean},
+		{"a removed server is connected", topology.Ackers{}, audience{three, []reader{db2, db3}, 2}, false, topology.Ackers{Servers: three}},
+		{"a removed server is away", topology.Ackers{Servers: three}, audience{three, []reader{db2}, 1}, false, topology.Ackers{Servers: three}},
+		{"a removed server has lost its account", topology.Ackers{Servers: three}, audience{pair, []reader{db2}, 1}, false, clean},
+		{"its connection has outlived the account", clean, audience{pair, []reader{db2, db3}, 2}, false, topology.Ackers{Servers: pair, Strangers: []string{"drover_replica@192.0.2.3"}}},
+		{"an account that was never seen in use", topology.Ackers{}, audience{three, []reader{db2}, 1}, false, clean},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := healthy(2)
-			if l[1].acking, l[1].source.io = true, "Yes"; c.silent {
+			if l[1].Acking, l[1].Source.IO = true, "Yes"; c.silent {
 				l[1].die()
 			}
-			if diff := cmp.Diff(encode(c.want), encode(l.nextAckers(c.last, c.audience))); diff != "" {
+			if diff := cmp.Diff(topology.EncodeNote(c.want), topology.EncodeNote(l.nextAckers(c.last, c.audience))); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
@@ -69,7 +71,7 @@ func TestMemberWithAnotherAccount(t *testing.T) {
 
 func TestOutsidersAreProblems(t *testing.T) {
 	l := healthy(2)
-	got := l.ackerProblems(l[0], ackers{[]string{"192.0.2.3"}, []string{"repl@192.0.2.9"}})
+	got := l.ackerProblems(l[0], topology.Ackers{Servers: []string{"192.0.2.3"}, Strangers: []string{"repl@192.0.2.9"}})
 	if len(got) != 2 || got[0].Kind != "UNLISTED" || got[1].Kind != "STRANGER" {
 		t.Errorf("got %v, want UNLISTED and STRANGER", got)
 	}

@@ -7,32 +7,34 @@ import (
 	"log/slog"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
 
 // act runs an action that v has shown to be due. The view may be out of date, so each action looks again.
-func (p *pilot) act(ctx context.Context, a action, v *view) error {
+func (p *pilot) act(ctx context.Context, a decide.Action, v *decide.View) error {
 	c, err := p.open()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	switch a {
-	case doFailover:
+	case decide.FailOver:
 		return p.failover(ctx, c, v)
-	case doRejoin:
+	case decide.Rejoin:
 		return p.rejoin(ctx, c, v)
 	}
 	// A silent server would delay the survey, and the arbiters' votes stand in for its answer.
 	c.servers.atOnce(func(s *server) {
-		if seen, _ := v.servers.named(s.Name); seen.err == nil {
+		if seen := v.Servers.At(s.Address.String()); seen.Err == nil {
 			c.visit(ctx, s)
 		}
 	})
 	locked := servers{c.self}.usable()
-	if a == doAlone || a == doReopen {
+	if a == decide.GoAlone || a == decide.Reopen {
 		locked = c.servers.usable()
 	}
 	if err := locked.lock(ctx, c.lockWait); err != nil {
@@ -40,12 +42,12 @@ func (p *pilot) act(ctx context.Context, a action, v *view) error {
 	}
 	switch s := c.self; {
 	case s != c.servers.primary():
-	case a == doTerm:
+	case a == decide.BeginTerm:
 		return c.beginTerm(ctx, s)
-	case a == doAnnounce && s.record.alone != notAlone:
+	case a == decide.AnnounceAlone && s.Record.Alone != topology.NotAlone:
 		return c.announce(ctx, s, arbiter.Alone)
-	case a == doAlone && s.writable && s.lacksAcks() && s.record.heartbeat == v.self.record.heartbeat,
-		a == doReopen && !s.writable && s.record.alone != notAlone:
+	case a == decide.GoAlone && s.Writable && s.LacksAcks() && s.Record.Heartbeat == v.Self.Record.Heartbeat,
+		a == decide.Reopen && !s.Writable && s.Record.Alone != topology.NotAlone:
 		if err := c.aloneByVote(ctx); err != nil {
 			return err
 		}
@@ -63,7 +65,7 @@ func (p *pilot) report(state, format, server string, args ...any) {
 // must be locked.
 func (c *Cluster) aloneByVote(ctx context.Context) error {
 	p := c.self
-	if err := c.servers.superseded(p); err != nil {
+	if err := decide.Superseded(c.servers.states(), &p.State); err != nil {
 		return err
 	}
 	if err := c.recordAlone(ctx, p); err != nil {
@@ -77,16 +79,16 @@ func (c *Cluster) aloneByVote(ctx context.Context) error {
 
 // recordAlone returns nil once the arbiters have voted that the primary p may commit alone.
 func (c *Cluster) recordAlone(ctx context.Context, p *server) error {
-	if p.record.alone != notAlone {
+	if p.Record.Alone != topology.NotAlone {
 		if err := c.announce(ctx, p, arbiter.Alone); err != nil {
 			return err
 		}
 	}
-	return c.ask(ctx, &p.record, arbiter.Alone)
+	return c.ask(ctx, &p.Record, arbiter.Alone)
 }
 
 // failover replaces the primary while it holds the lease, and counts that against the limit.
-func (p *pilot) failover(ctx context.Context, c *Cluster, v *view) error {
+func (p *pilot) failover(ctx context.Context, c *Cluster, v *decide.View) error {
 	if err := p.lease.take(ctx); err != nil {
 		return err
 	}
@@ -94,7 +96,7 @@ func (p *pilot) failover(ctx context.Context, c *Cluster, v *view) error {
 	move, err := c.Failover(ctx, Operator{})
 	p.lease.giveBack(ctx, store.State{})
 	if err != nil || !move.Changed {
-		p.watch.still = 0
+		p.watch.SinceCommit = 0
 		return err
 	}
 	if move.From == move.To {
@@ -114,21 +116,21 @@ func (p *pilot) failover(ctx context.Context, c *Cluster, v *view) error {
 	period, err := p.lease.store.Grant(ctx, p.config.FailoverLimit.Period)
 	if err == nil {
 		period.Detach()
-		key := fmt.Sprint(p.quorum.Prefix(), recentKey, v.servers.latest().epoch)
+		key := fmt.Sprint(p.quorum.Prefix(), recentKey, v.Servers.Latest().Epoch)
 		_, _ = p.lease.store.Commit(ctx, store.Txn{Put: map[string][]byte{key: []byte(move.To)}, Lease: period.ID()}) // the note counts it too
 	}
 	return nil
 }
 
 // rejoin makes the local server a replica, as the command does. It clones if the primary's logs don't reach back far enough.
-func (p *pilot) rejoin(ctx context.Context, c *Cluster, v *view) error {
+func (p *pilot) rejoin(ctx context.Context, c *Cluster, v *decide.View) error {
 	done, err := c.config.lockRejoin(ctx, 0)
 	if err != nil {
 		return err
 	}
 	defer done()
 	c.survey(ctx)
-	if w := c.servers.writer(); w == nil || !c.self.mustRejoin(w) {
+	if w := c.servers.writer(); w == nil || !decide.MustRejoin(&c.self.State, &w.State) {
 		return errNotNeeded
 	}
 	j, err := c.rejoin(ctx, false)
@@ -139,7 +141,7 @@ func (p *pilot) rejoin(ctx context.Context, c *Cluster, v *view) error {
 		err = c.undoAfter(ctx, err)
 	}
 	if j.Rescued != "" {
-		p.report("RESCUED", "%s has saved what only it had in %s", v.self.Name, j.Rescued)
+		p.report("RESCUED", "%s has saved what only it had in %s", v.Self.Name, j.Rescued)
 	}
 	if err == nil {
 		p.report("REJOINED", "%s is a replica of %s", j.Server, j.Primary)

@@ -48,7 +48,7 @@ func (c *Cluster) clone(ctx context.Context, p *server, j *Joined) error {
 	}
 
 	// Setting the history drops the cloning mark, and so completes the clone.
-	if err := s.dialect.setHistory(ctx, s, p.history, copied.Position); err != nil {
+	if err := s.dialect.setHistory(ctx, s, p.History, copied.Position); err != nil {
 		return err
 	}
 
@@ -67,7 +67,7 @@ func (c *Cluster) stageClone(ctx context.Context, p *server, copied *clone.Copy,
 		}
 
 		// An unfinished clone has dropped the old data already, and its journal must stay.
-		if !s.cloning {
+		if !s.Cloning {
 			old = c.cloner().SaveOld(ctx, j.fullDump())
 		}
 		return ctx.Err()
@@ -98,11 +98,11 @@ func (c *Cluster) localReplication() clone.Replication {
 	s := c.self
 
 	// Until init has taken a replica over, the replica's own binary log does not show its position.
-	unmanaged := s.source.host != "" && s.source.port != c.config.AdminPort
+	unmanaged := s.Source.Host != "" && s.Source.Port != c.config.AdminPort
 
-	r := clone.Replication{History: s.history, Resumable: !unmanaged}
-	if s.source.running() {
-		r.SourceID = s.source.id
+	r := clone.Replication{History: s.History, Resumable: !unmanaged}
+	if s.Source.Running() {
+		r.SourceID = s.Source.ID
 	}
 	return r
 }
@@ -117,14 +117,14 @@ func (mariaDB) parkLoadedEvents(ctx context.Context, s *server) error {
 // server keeps replicating, and beside locks it again afterwards. If beside succeeds, p is still the primary, and its
 // commits don't wait for the local server's acknowledgement.
 func (c *Cluster) beside(ctx context.Context, p *server, job func() error) error {
-	s, epoch := c.self, p.record.epoch
+	s, epoch := c.self, p.Record.Epoch
 	saved := s.own(s.shared(p))
 	unchanged := func() error {
 		now, err := c.needWriter(ctx)
 		switch {
 		case err != nil:
 			return err
-		case now != p || p.record.epoch != epoch:
+		case now != p || p.Record.Epoch != epoch:
 			return errors.New("the primary has moved during the copy")
 		case len(saved.Lacks(s.own(s.shared(p)))) > 0:
 			return fmt.Errorf("somebody has written on %s during the copy", s.Name)
@@ -186,7 +186,7 @@ func (c *Cluster) checkClone(ctx context.Context, p *server) (upgrade bool, err 
 	}
 
 	// On a member of the cluster, the primary has decided what becomes of prepared XA transactions.
-	if !s.usable() && !s.cloning {
+	if !s.Usable() && !s.Cloning {
 		if err := c.cloneServer(s).CheckXA(ctx); err != nil {
 			return false, err
 		}
@@ -202,7 +202,7 @@ func (c *Cluster) checkClone(ctx context.Context, p *server) (upgrade bool, err 
 
 // openMemoryTables makes a local MySQL log that its MEMORY tables are empty, and reads the resulting history.
 func (c *Cluster) openMemoryTables(ctx context.Context) error {
-	if c.self.uuid == "" {
+	if c.self.UUID == "" {
 		return nil
 	}
 
@@ -214,7 +214,7 @@ func (c *Cluster) openMemoryTables(ctx context.Context) error {
 // and MariaDB logs that locally, under the sequence number of the primary's next transaction. Starting replication again
 // would skip that transaction.
 func (s *server) lostMemoryRows(ctx context.Context) (bool, error) {
-	if s.source.applying || s.source.sqlError == "" {
+	if s.Source.Applying || s.Source.SQLError == "" {
 		return false, nil
 	}
 	names, err := s.Column(ctx, "name", memoryTables+" LIMIT 1")
@@ -228,9 +228,9 @@ const memoryTables = `SELECT CONCAT(table_schema, '.', table_name) name FROM inf
 // would use their GTIDs again, and the other server would skip the new transactions without an error.
 func (mySQL) prepareClone(ctx context.Context, c *Cluster, position gtid.List) error {
 	s := c.self
-	lost := s.written(position.Lacks(s.history))
+	lost := s.Written(position.Lacks(s.History))
 	if len(lost) > 0 && slices.ContainsFunc(c.servers.without(s), func(other *server) bool {
-		return other.err != nil || other.holds().Behind(lost) < lost.Count()
+		return other.Err != nil || other.FullHistory().Behind(lost) < lost.Count()
 	}) {
 		r, err := s.One(ctx, "SELECT @@datadir folder")
 		if err != nil {

@@ -22,7 +22,7 @@ func (c *Cluster) undoClone(ctx context.Context) (string, error) {
 	}
 
 	// Without the cloning mark, the clone has either dropped nothing or finished.
-	if !s.cloning {
+	if !s.Cloning {
 		c.journal().Remove()
 		return "", nil
 	}
@@ -49,7 +49,7 @@ func (c *Cluster) undoClone(ctx context.Context) (string, error) {
 	}
 
 	c.survey(ctx)
-	if p := c.servers.writer(); p != nil && p.id == old.SourceID {
+	if p := c.servers.writer(); p != nil && p.ID == old.SourceID {
 		if err := c.follow(ctx, p); err != nil {
 			outcome += ", but: " + err.Error()
 		}

@@ -43,7 +43,7 @@ func (c *Cluster) cloner() *clone.Cloner {
 func (c *Cluster) cloneServer(s *server) *clone.Server {
 	return &clone.Server{
 		Session:  s.Session,
-		Writable: s.writable,
+		Writable: s.Writable,
 		Connect: func(ctx context.Context) (*session.Session, error) {
 			second, err := c.connectAgain(ctx, s)
 			if err != nil {

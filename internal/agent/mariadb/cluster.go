@@ -5,12 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/progress"
@@ -65,7 +63,7 @@ func newCluster(config Config, meter *progress.Meter) (*Cluster, error) {
 	}
 	c := &Cluster{config: config, meter: meter, lockWait: lockWait}
 	for _, m := range config.Members {
-		s := &server{Member: m, err: errNotAsked}
+		s := newServer(m)
 		if m == self {
 			c.self = s
 		}
@@ -87,7 +85,7 @@ func (s *server) drop(why error) {
 	if s.Session != nil {
 		s.Close()
 	}
-	s.facts, s.err, s.nextLogin = facts{}, why, nil
+	s.Facts, s.Err, s.LoginErr = topology.Facts{}, why, nil
 }
 
 func (c *Cluster) connect(ctx context.Context, s *server) error {
@@ -137,7 +135,7 @@ func (c *Cluster) aside(ctx context.Context, s *server, job func(*server) error)
 
 // connectAgain returns s with a new session, and without facts. The caller must close the session.
 func (c *Cluster) connectAgain(ctx context.Context, s *server) (*server, error) {
-	second := &server{Member: s.Member}
+	second := &server{State: topology.State{Member: s.Member}}
 
 	err := c.connect(ctx, second)
 	if session.IsRefusal(err) {
@@ -153,8 +151,8 @@ func (c *Cluster) connectAgain(ctx context.Context, s *server) (*server, error) 
 // visit rereads the state of the server s (s.facts), and reconnects if its session has failed. An error is left in s.err.
 func (c *Cluster) visit(ctx context.Context, s *server) {
 	if s.look(ctx) != nil {
-		s.drop(s.err)
-		s.err = c.connect(ctx, s)
+		s.drop(s.Err)
+		s.Err = c.connect(ctx, s)
 		_ = s.look(ctx) // the error is in s.err
 	}
 }
@@ -167,7 +165,7 @@ func (c *Cluster) survey(ctx context.Context) {
 
 // needSelf returns an error with advice if the local server can't be used, and nil if it answers.
 func (c *Cluster) needSelf() error {
-	err := c.self.err
+	err := c.self.Err
 	if _, ok := errors.AsType[session.UnsupportedError](err); ok || err == nil || session.IsLoginError(err) {
 		return err
 	}
@@ -178,120 +176,4 @@ func (c *Cluster) needSelf() error {
 		return c.unseen(c.self, err)
 	}
 	return fmt.Errorf("can't reach %s at %s (%s): start it first", c.Flavor(), c.config.Socket, session.Brief(err))
-}
-
-type servers []*server
-
-func (l servers) where(keep func(*server) bool) servers {
-	return slices.DeleteFunc(slices.Clone(l), func(s *server) bool { return !keep(s) })
-}
-
-func (l servers) without(some ...*server) servers {
-	return l.where(func(s *server) bool { return !slices.Contains(some, s) })
-}
-
-func (l servers) usable() servers { return l.where((*server).usable) }
-func (l servers) silent() servers { return l.where(func(s *server) bool { return s.err != nil }) }
-
-func (l servers) names() []string {
-	names := make([]string, len(l))
-	for i, s := range l {
-		names[i] = s.Name
-	}
-	return names
-}
-
-func (l servers) String() string { return strings.Join(l.names(), ", ") }
-
-func (l servers) named(name string) (*server, error) {
-	if i := slices.Index(l.names(), name); i >= 0 {
-		return l[i], nil
-	}
-	return nil, fmt.Errorf("no server is named %q: expected one of %s", name, l)
-}
-
-func (l servers) atOnce(f func(*server)) {
-	var all sync.WaitGroup
-	for _, s := range l {
-		all.Go(func() { f(s) })
-	}
-	all.Wait()
-}
-
-// latest returns the newest record of which server is the primary: the one with the highest epoch, which grows with each
-// promotion. It considers only the servers that answer and have the cluster's data.
-func (l servers) latest() (r record) {
-	for _, s := range l.usable() {
-		if s.record.epoch > r.epoch || s.record.epoch == r.epoch && s.claims() {
-			r = s.record
-		}
-	}
-	return r
-}
-
-// primary returns the server that the newest row of drover.state names as the primary, writable or not. It returns nil if
-// that server is down, or has become a replica.
-func (l servers) primary() *server {
-	for _, s := range l {
-		if s.claims() && s.record.epoch == l.latest().epoch && s.source.host == "" {
-			return s
-		}
-	}
-	return nil
-}
-
-// writer returns the primary if it is writable, or else nil.
-func (l servers) writer() *server {
-	if p := l.primary(); p != nil && p.writable {
-		return p
-	}
-	return nil
-}
-
-var errBusy = errors.New("another drover mariadb command is at work: try again when it has ended")
-
-// lockWait is how long a command waits for a server's advisory lock (GET_LOCK). It outlasts an agent's automatic repair
-// step, and the session of a machine that vanished while it held the lock.
-const lockWait = session.IdleTimeout + 5*time.Second
-
-// lock takes the advisory lock (GET_LOCK) of each server in address order, waiting up to wait for each, and then
-// refreshes their facts. Code that changes a server must hold its lock.
-func (l servers) lock(ctx context.Context, wait time.Duration) error {
-	byAddress := func(a, b *server) int { return a.Address.Compare(b.Address) }
-	for _, s := range slices.SortedFunc(slices.Values(l), byAddress) {
-		ctx, cancel := context.WithTimeout(ctx, wait+session.AnswerTimeout)
-		r, err := s.One(ctx, "SELECT GET_LOCK('drover', ?) locked", wait.Seconds())
-		cancel()
-		if err != nil {
-			s.drop(err)
-		} else if r["locked"] != "1" {
-			return fmt.Errorf("%s: %w", s.Name, errBusy)
-		}
-	}
-	l.atOnce(func(s *server) { _ = s.look(ctx) }) // the error is in s.err
-	return ctx.Err()
-}
-
-// lockAll takes the advisory lock of each server that answers and is set up. It fails if another command has promoted a
-// server since their state was last read, or if the primary refuses the login.
-func (c *Cluster) lockAll(ctx context.Context) error {
-	for _, s := range c.servers {
-		if _, ok := errors.AsType[session.UnsupportedError](s.err); ok {
-			return fmt.Errorf("%s: %w", s.Name, s.err)
-		}
-	}
-	if err := c.seePrimary(); err != nil {
-		return err
-	}
-	before := c.servers.latest().epoch
-	if before == 0 {
-		return errors.New("no server that is set up answers: see drover mariadb status")
-	}
-	if err := c.servers.usable().lock(ctx, c.lockWait); err != nil {
-		return err
-	}
-	if now := c.servers.latest(); now.epoch > before {
-		return fmt.Errorf("another command has just made %s the primary: see drover mariadb status", now.name)
-	}
-	return c.seePrimary()
 }

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/daemon"
@@ -45,7 +46,7 @@ type Config struct {
 
 	AutoFailover  bool
 	NeverAlone    bool // with AutoFailover: writes wait for a replica, however long
-	FailoverLimit Limit
+	FailoverLimit decide.Limit
 
 	VerifyEvery time.Duration // 0: never
 	VerifySkip  []glob.Pattern
@@ -67,7 +68,7 @@ func defaults() Config {
 	return Config{
 		AdminPort: 3307, MaxLag: 30 * time.Second, Socket: "/run/mysqld/mysqld.sock", User: "root", SettingsFile: "/etc/mysql/mariadb.conf.d/90-drover.cnf",
 		SecretFile: "/etc/drover/mariadb.secret", RescueFolder: "/var/backups/drover-mariadb", Restart: []string{"systemctl", "restart", "mariadb"},
-		FailoverLimit: Limit{3, 30 * time.Minute},
+		FailoverLimit: decide.Limit{Count: 3, Period: 30 * time.Minute},
 		DrainTimeout:  defaultDrainTimeout,
 	}
 }
@@ -77,7 +78,7 @@ var keywords = keyword.Table[Config]{
 	{Name: "vip", Repeats: true, Values: "ADDRESS", Help: "the writer or reader VIP, for direct routing; programs on this server reach it through the director; may be repeated", Read: readVIP},
 	either("failover", "manual", "auto", "auto: the agents replace a dead primary, and bring it back as a replica; needs a cluster", func(c *Config) *bool { return &c.AutoFailover }),
 	either("without_replica", "alone", "wait", "with failover auto: whether a primary whose last replica has died goes on alone, or writes wait", func(c *Config) *bool { return &c.NeverAlone }),
-	keyword.Of("failover_limit", "COUNT PERIOD", "at most this many automatic failovers in the period; default 3 30m", readLimit, func(c *Config) *Limit { return &c.FailoverLimit }),
+	keyword.Of("failover_limit", "COUNT PERIOD", "at most this many automatic failovers in the period; default 3 30m", readLimit, func(c *Config) *decide.Limit { return &c.FailoverLimit }),
 	keyword.Number("admin_port", "PORT", "the server's second port, for replication and Drover; default 3307", 1, 65535, func(c *Config) *int { return &c.AdminPort }),
 	keyword.Duration("max_lag", "raise an alarm when a replica is further behind; default 30s", func(c *Config) *time.Duration { return &c.MaxLag }),
 	keyword.Of("drain_timeout", "TIME", "how long a switchover lets open connections finish, while new ones wait; at most 10s; default 5s",

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/net/flavor"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
@@ -14,7 +15,7 @@ import (
 // A dialect is all that differs between MariaDB and MySQL. The proofs, the election and the order of the steps are the
 // same for both. The methods of mySQL are in the files mysql_*.go; those of mariaDB are beside their callers.
 type dialect interface {
-	readFacts(ctx context.Context, s *session.Session) (facts, error)
+	readFacts(ctx context.Context, s *session.Session) (topology.Facts, error)
 	// override runs job, whose statements may write although s is read-only.
 	override(ctx context.Context, s *server, job func() error) error
 	// confirmsAtShutdown reports whether a clean shutdown tells clients that their waiting commits have succeeded.
@@ -127,7 +128,7 @@ func (c *Cluster) Flavor() flavor.Flavor {
 // refuseMixed drops the servers whose flavor is not the local server's, and returns the error of the last one.
 func (c *Cluster) refuseMixed() (err error) {
 	for _, s := range c.servers {
-		if s.err == nil && c.self.err == nil && s.Version.Flavor != c.self.Version.Flavor {
+		if s.Err == nil && c.self.Err == nil && s.Version.Flavor != c.self.Version.Flavor {
 			err = session.UnsupportedError{Err: fmt.Errorf("%s runs %s and %s runs %s: all servers need the same one",
 				s.Name, s.Version.Flavor, c.self.Name, c.self.Version.Flavor)}
 			s.drop(err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -21,7 +22,7 @@ func (c *Cluster) dismiss(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%s: list its replicas: %w", s.Name, err)
 	}
-	for _, host := range c.servers.unlisted(ackers{Servers: a.accounts}) {
+	for _, host := range c.servers.states().Unlisted(topology.Ackers{Servers: a.accounts}) {
 		if err := s.write(ctx, "shut out "+host, "DROP USER IF EXISTS ?@?, ?@?", replicaAccount, host, adminAccount, host); err != nil {
 			return err
 		}
@@ -61,12 +62,12 @@ func (c *Cluster) renewAckers(ctx context.Context, p *server) error {
 	if err != nil {
 		return fmt.Errorf("%s: shut out the servers that drover.conf does not list: %w", p.Name, err)
 	}
-	var last ackers
-	if err := p.look(ctx); err != nil || !p.canCommit() || !p.record.notes.get(ackersNote, &last) {
+	var last topology.Ackers
+	if err := p.look(ctx); err != nil || !p.canCommit() || !p.Record.Notes.Get(topology.AckersNote, &last) {
 		return err // its agent writes the note when it can
 	}
 	last.Strangers = slices.DeleteFunc(last.Strangers, func(name string) bool {
 		return !slices.ContainsFunc(a.readers, func(r reader) bool { return r.String() == name })
 	})
-	return c.writeNote(ctx, p, ackersNote, c.servers.nextAckers(last, audience{accounts: a.accounts}))
+	return c.writeNote(ctx, p, topology.AckersNote, c.servers.nextAckers(last, audience{accounts: a.accounts}))
 }

@@ -5,18 +5,14 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 )
 
 // An Election decides whether a failover goes ahead, and which candidate wins. Failover calls Elect before it changes
 // anything, and again whenever it has learned more. An error ends the failover.
 type Election interface {
-	Elect(ctx context.Context, candidates []Candidate) (winner string, err error)
-}
-
-// A Candidate is a server that could become the primary. Elect receives at least one candidate, with the best first.
-type Candidate struct {
-	Name  string
-	Risks []string // why acknowledged commits could be lost if it wins
+	Elect(ctx context.Context, candidates []decide.Candidate) (winner string, err error)
 }
 
 // Operator is an Election that follows the operator's command-line options.
@@ -27,8 +23,8 @@ type Operator struct {
 
 // Elect returns the candidate that the operator named (o.To), or the best one if none was named. It returns a *LossError if
 // promoting that server could lose acknowledged commits, unless o.AcceptLoss is set.
-func (o Operator) Elect(_ context.Context, candidates []Candidate) (string, error) {
-	i := slices.IndexFunc(candidates, func(c Candidate) bool { return o.To == "" || c.Name == o.To })
+func (o Operator) Elect(_ context.Context, candidates []decide.Candidate) (string, error) {
+	i := slices.IndexFunc(candidates, func(c decide.Candidate) bool { return o.To == "" || c.Name == o.To })
 	if i < 0 {
 		return "", fmt.Errorf("%q is not a server that can take over: the best one is %s", o.To, candidates[0].Name)
 	}
@@ -39,7 +35,7 @@ func (o Operator) Elect(_ context.Context, candidates []Candidate) (string, erro
 }
 
 // A LossError refuses a promotion that could lose acknowledged commits.
-type LossError struct{ Candidate }
+type LossError struct{ decide.Candidate }
 
 func (e *LossError) Error() string {
 	return fmt.Sprintf("promoting %s could lose acknowledged commits:\n  %s\nBring back what is missing, or run:\n  drover mariadb failover --to %[1]s --accept-loss",

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -63,7 +64,7 @@ func (e events) named(status string) (names []string) {
 }
 
 func (s *server) schedule() (last schedule) {
-	s.record.notes.get(eventsNote, &last)
+	s.Record.Notes.Get(topology.EventsNote, &last)
 	return last
 }
 
@@ -72,7 +73,7 @@ func (s *server) schedule() (last schedule) {
 func (s *server) nextSchedule(e events) (next schedule, changed bool) {
 	last := s.schedule()
 	next = schedule{On: e.scheduler == "ON" || e.scheduler == "DISABLED" && last.On, Enabled: e.named(eventEnabled), Disabled: e.named(eventDisabled)}
-	return next, encode(next) != encode(last)
+	return next, topology.EncodeNote(next) != topology.EncodeNote(last)
 }
 
 // noteEvents stores the state of the primary p's event scheduler and events in drover.notes, if it has changed. p must be
@@ -83,7 +84,7 @@ func (c *Cluster) noteEvents(ctx context.Context, p *server) error {
 		return err
 	}
 	if next, changed := p.nextSchedule(e); changed {
-		return c.writeNote(ctx, p, eventsNote, next)
+		return c.writeNote(ctx, p, topology.EventsNote, next)
 	}
 	return nil
 }

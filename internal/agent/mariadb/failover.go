@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
@@ -15,8 +16,6 @@ const (
 	primaryTimeout = 300 * time.Millisecond // for the primary to answer, after all its witnesses have
 	commitLimit    = 2 * time.Second        // for a primary that answers to show that it can commit
 )
-
-var errCantCommit = errors.New("it can't commit")
 
 // Failover replaces a primary that is dead or can't commit. If the primary works, Failover keeps it and returns a Move
 // whose Changed is false.
@@ -36,10 +35,10 @@ func (c *Cluster) Failover(ctx context.Context, e Election) (Move, error) {
 		case session.IsRefusal(err):
 			return Move{}, c.unseen(p, err)
 		}
-		if err := c.servers.strandAhead(ctx, p); err != nil && p.err == nil {
+		if err := c.servers.strandAhead(ctx, p); err != nil && p.Err == nil {
 			return Move{}, err
 		}
-		p.drop(errCantCommit)
+		p.drop(decide.ErrCantCommit)
 	}
 	move, err := c.replace(ctx, e, begin)
 	if err != nil {
@@ -57,7 +56,7 @@ func (c *Cluster) surveyWitnesses(ctx context.Context) {
 	var witnesses atomic.Int32
 	c.servers.atOnce(func(s *server) {
 		c.visit(ctx, s)
-		if s.witness && int(witnesses.Add(1)) == len(c.servers)-1 {
+		if s.Witness && int(witnesses.Add(1)) == len(c.servers)-1 {
 			time.AfterFunc(primaryTimeout, cancel)
 		}
 	})
@@ -66,7 +65,7 @@ func (c *Cluster) surveyWitnesses(ctx context.Context) {
 // replace fences the old primary and promotes the election's winner. If no server wins, the replicas reconnect to the
 // old primary.
 func (c *Cluster) replace(ctx context.Context, e Election, begin time.Time) (Move, error) {
-	listening := c.servers.usable().where(func(s *server) bool { return s.source.host != "" && s.source.io != "No" })
+	listening := c.servers.usable().where(func(s *server) bool { return s.Source.Host != "" && s.Source.IO != "No" })
 	if err := c.rehearse(ctx, e, listening); err != nil {
 		return Move{}, err
 	}
@@ -76,10 +75,10 @@ func (c *Cluster) replace(ctx context.Context, e Election, begin time.Time) (Mov
 		err = c.checkLimit(next)
 	}
 	if err == nil {
-		risks, err = c.consent(ctx, e, next, &next.record, risks)
+		risks, err = c.consent(ctx, e, next, &next.Record, risks)
 	}
 	if err != nil {
-		listening.where(func(s *server) bool { return s.source.applying }).atOnce(func(s *server) {
+		listening.where(func(s *server) bool { return s.Source.Applying }).atOnce(func(s *server) {
 			_ = s.Exec(context.WithoutCancel(ctx), s.Spell("START SLAVE IO_THREAD")) // status shows one that stays stopped
 		})
 		return Move{}, err
@@ -102,15 +101,15 @@ func (c *Cluster) replace(ctx context.Context, e Election, begin time.Time) (Mov
 func (c *Cluster) rehearse(ctx context.Context, e Election, listening servers) error {
 	next, risks, err := c.elect(ctx, e)
 	if err == nil && len(risks) == 0 {
-		_, err = c.consent(ctx, e, next, c.servers.finalRecord(), nil)
+		_, err = c.consent(ctx, e, next, decide.FinalRecord(c.servers.states()), nil)
 	}
-	if err != nil || next.errant() || !slices.Contains(listening, next) || !slices.ContainsFunc(listening, (*server).broken) {
+	if err != nil || next.Errant() || !slices.Contains(listening, next) || !slices.ContainsFunc(listening, (*server).Broken) {
 		return err
 	}
 	if err := next.control(ctx, "apply its relay log", "START SLAVE SQL_THREAD"); err != nil {
 		return err
 	}
-	if err := c.apply(ctx, next, next.reach(), session.Forever); err != nil {
+	if err := c.apply(ctx, next, next.Received(), session.Forever); err != nil {
 		return fmt.Errorf("%w; %s", err, c.applyCure())
 	}
 	_, _, err = c.elect(ctx, e)
@@ -124,7 +123,7 @@ func (c *Cluster) applyCure() string {
 // fence stops the IO thread of the replica s, so that s acknowledges no more semi-sync commits. Once all replicas are
 // fenced, the old primary can't finish a commit. A server that can't be fenced counts as down.
 func (s *server) fence(ctx context.Context) {
-	if !s.source.applying && !s.errant() {
+	if !s.Source.Applying && !s.Errant() {
 		_ = s.Exec(ctx, s.Spell("START SLAVE SQL_THREAD")) // applyRelayLog reports it, if this server wins
 	}
 	if err := s.Exec(ctx, s.Spell("STOP SLAVE IO_THREAD")); err != nil {
@@ -138,7 +137,7 @@ func (s *server) fence(ctx context.Context) {
 func (c *Cluster) prepare(ctx context.Context, e Election) (*server, []string, error) {
 	for {
 		next, risks, err := c.elect(ctx, e)
-		if err != nil || next.errant() || next.applied.Behind(next.reach()) == 0 {
+		if err != nil || next.Errant() || next.Applied.Behind(next.Received()) == 0 {
 			return next, risks, err
 		}
 		if err := c.applyRelayLog(ctx, next); err != nil {
@@ -148,7 +147,7 @@ func (c *Cluster) prepare(ctx context.Context, e Election) (*server, []string, e
 }
 
 func (c *Cluster) elect(ctx context.Context, e Election) (*server, []string, error) {
-	candidates := c.preferUsed(c.servers.candidates())
+	candidates := c.preferUsed(decide.Candidates(c.servers.states()))
 	if len(candidates) == 0 {
 		return nil, nil, errors.New("no replica can take over: see drover mariadb status")
 	}
@@ -160,7 +159,7 @@ func (c *Cluster) elect(ctx context.Context, e Election) (*server, []string, err
 	if err != nil {
 		return nil, nil, err
 	}
-	i := slices.IndexFunc(candidates, func(c Candidate) bool { return c.Name == name })
+	i := slices.IndexFunc(candidates, func(c decide.Candidate) bool { return c.Name == name })
 	if i < 0 {
 		return nil, nil, fmt.Errorf("the winner %q is no candidate", name)
 	}

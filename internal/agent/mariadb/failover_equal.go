@@ -4,16 +4,17 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
 // standIn returns a replica to promote in place of s, if the data of s is known to differ. Otherwise it returns nil.
 func (c *Cluster) standIn(s *server) *server {
-	if !c.servers.differs(s) || s.errant() {
+	if !c.servers.differs(s) || s.Errant() {
 		return nil
 	}
 	for _, other := range c.servers.usable() {
-		sound := other.source.host != "" && !other.writable && !other.broken() && other.source.filter == "" && len(other.own(s.holds())) == 0
+		sound := other.Source.Host != "" && !other.Writable && !other.Broken() && other.Source.Filter == "" && len(other.own(s.FullHistory())) == 0
 		if sound && c.servers.equal(other) && c.Unused.Check(other.Name) == nil {
 			return other
 		}
@@ -27,7 +28,7 @@ func errDiffers(s, equal *server) error {
 
 // checkChoice refuses an operator's choice of a server that differs. If the operator names the stand-in of the best candidate,
 // it returns an election for that candidate, from which passToEqual gets the last commits.
-func (c *Cluster) checkChoice(e Election, best Candidate) (Election, error) {
+func (c *Cluster) checkChoice(e Election, best decide.Candidate) (Election, error) {
 	o, _ := e.(Operator)
 	for _, s := range c.servers {
 		switch equal := c.standIn(s); {
@@ -49,13 +50,13 @@ func (c *Cluster) passToEqual(ctx context.Context, e Election, winner *server) *
 		return winner
 	}
 	err := c.applyRelayLog(ctx, equal)
-	if err == nil && equal.applied.Behind(winner.applied) > 0 {
+	if err == nil && equal.Applied.Behind(winner.Applied) > 0 {
 		if err = c.point(ctx, equal, winner); err == nil {
-			err = equal.receive(ctx, winner.applied, session.Forever)
+			err = equal.receive(ctx, winner.Applied, session.Forever)
 		}
 	}
 	if err == nil {
-		err = c.apply(ctx, equal, winner.applied, session.Forever)
+		err = c.apply(ctx, equal, winner.Applied, session.Forever)
 	}
 	if err != nil {
 		c.notify("%s takes over although its data differs, because %s can't catch up: %v", winner.Name, equal.Name, err)

@@ -3,20 +3,20 @@ package mariadb
 import (
 	"context"
 	"testing"
-	"testing/synctest"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 )
 
 // failedOver sets a mock's note of n automatic failovers, which etcd does not show.
 func failedOver(n int) func(*mock) {
 	return func(m *mock) {
-		var past []pastFailover
+		var past []topology.PastFailover
 		for range n {
-			past = append(past, pastFailover{At: time.Now().UnixMilli()})
+			past = append(past, topology.PastFailover{At: time.Now().UnixMilli()})
 		}
-		m.note(failoversNote, encode(past))
+		m.note(topology.FailoversNote, topology.EncodeNote(past))
 	}
 }
 
@@ -27,7 +27,7 @@ func TestFailoverLimitNeedsNoEtcd(t *testing.T) {
 		return func(ctx context.Context, s *site) (any, error) {
 			_, err := command(ctx, s)
 			s.survey(ctx)
-			return s.quorum.view(&s.config, s.servers, s.self, store.State{}).recent, err
+			return s.quorum.view(&s.config, s.servers, s.self, store.State{}).RecentFailovers, err
 		}
 	}
 	play(t, count(steer(5*time.Second)), []scenario{
@@ -38,16 +38,5 @@ func TestFailoverLimitNeedsNoEtcd(t *testing.T) {
 	})
 	play(t, count(func(ctx context.Context, s *site) (any, error) { return s.Failover(ctx, Operator{}) }), []scenario{
 		{"db2 of 2", "automatic, db1 dies, db2 counts 3", "3", promoted},
-	})
-}
-
-func TestEitherClockEndsThePeriod(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		now := time.Now().UnixMilli()
-		past := []pastFailover{{now - 1000, 5000}, {now + 9000, 4000}, {now - 999, 4001}}
-		r := record{heartbeat: 5 * time.Second, notes: notes{failoversNote: encode(past)}}
-		if got := r.recentFailovers(time.Second); len(got) != 1 || got[0] != past[2] {
-			t.Errorf("got %v, want only the last of %v", got, past)
-		}
 	})
 }

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 )
 
 // preferUsed moves the best candidate that has no risks, and that the directors would send writes to, to the front.
-func (c *Cluster) preferUsed(list []Candidate) []Candidate {
-	i := slices.IndexFunc(list, func(n Candidate) bool { return len(n.Risks) == 0 && c.Unused.Check(n.Name) == nil })
+func (c *Cluster) preferUsed(list []decide.Candidate) []decide.Candidate {
+	i := slices.IndexFunc(list, func(n decide.Candidate) bool { return len(n.Risks) == 0 && c.Unused.Check(n.Name) == nil })
 	if i < 0 {
 		return list
 	}
@@ -37,7 +39,7 @@ func (c *Cluster) passOn(ctx context.Context, e Election, move Move, begin time.
 		second.From, second.Risks, second.Seconds = move.From, move.Risks, time.Since(begin).Seconds()
 		return second, nil
 	}
-	if c.visit(ctx, p); !p.writable {
+	if c.visit(ctx, p); !p.Writable {
 		return Move{}, fmt.Errorf("switch over from %s to %s: %w", p.Name, next.Name, err)
 	}
 	return move, nil

@@ -14,7 +14,7 @@ import (
 func (mariaDB) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 	ctx = context.WithoutCancel(ctx)
 	// With both threads stopped, START SLAVE would delete the relay log.
-	resume := s.source.io != "No" && (s.source.applying || s.source.sqlError != "")
+	resume := s.Source.IO != "No" && (s.Source.Applying || s.Source.SQLError != "")
 	if err := s.Do(ctx, "stop applying", "STOP SLAVE SQL_THREAD"); err != nil {
 		return err
 	}
@@ -22,11 +22,11 @@ func (mariaDB) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 	if err == nil {
 		err = s.look(ctx)
 	}
-	if err == nil && s.written(s.history).String() == u.written.String() {
-		kept := append(slices.DeleteFunc(slices.Clone(s.history), func(g gtid.ID) bool { return slices.Contains(u.last, g) }), u.earlier...)
+	if err == nil && s.Written(s.History).String() == u.written.String() {
+		kept := append(slices.DeleteFunc(slices.Clone(s.History), func(g gtid.ID) bool { return slices.Contains(u.last, g) }), u.earlier...)
 		// The server finishes a compound statement even if we die.
 		err = s.Do(ctx, "reset the binary log", "IF @@gtid_binlog_state=? THEN RESET MASTER; SET GLOBAL gtid_binlog_state=?; END IF",
-			r["state"], kept.UpTo(gtid.Farthest(s.slavePos, kept)).String())
+			r["state"], kept.UpTo(gtid.Farthest(s.SlavePos, kept)).String())
 	}
 	if resume {
 		_ = s.Exec(ctx, "START SLAVE SQL_THREAD") // status shows one that stays stopped
@@ -40,7 +40,7 @@ func (mariaDB) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 // forgive repairs each replica whose only errant transactions are maintenance statements (see upkeep). The other
 // replicas stay errant. The servers must be locked.
 func (l servers) forgive(ctx context.Context) {
-	for _, s := range l.usable().where((*server).errant) {
+	for _, s := range l.usable().where((*server).Errant) {
 		if u := s.dialect.findUpkeep(ctx, s, nil, logMark{}); u != nil {
 			l.awaitReplicas(ctx, s)
 			_ = s.dialect.forgetUpkeep(ctx, s, u) // it stays errant, which every command reports
@@ -52,17 +52,17 @@ func (l servers) forgive(ctx context.Context) {
 // its binary logs.
 func (l servers) awaitReplicas(ctx context.Context, s *server) {
 	behind := l.usable().without(s).where(func(other *server) bool {
-		return other.source.applying && !other.broken() && other.reach().Behind(s.slavePos) == 0
+		return other.Source.Applying && !other.Broken() && other.Received().Behind(s.SlavePos) == 0
 	})
 	_ = session.Poll(ctx, pauseLimit, func() (bool, error) { // one that stays behind needs a clone if s is promoted
-		return !slices.ContainsFunc(behind, func(other *server) bool { return other.look(ctx) == nil && other.applied.Behind(s.slavePos) > 0 }), nil
+		return !slices.ContainsFunc(behind, func(other *server) bool { return other.look(ctx) == nil && other.Applied.Behind(s.SlavePos) > 0 }), nil
 	})
 }
 
 // onlyUpkeep returns the maintenance statements of s if they are its only transactions that the primary p lacks, or
 // else nil.
 func (s *server) onlyUpkeep(ctx context.Context, p *server) *upkeep {
-	if own := s.own(s.shared(p)); len(own) == 0 || slices.ContainsFunc(own, func(g gtid.ID) bool { return !s.wrote(g) }) {
+	if own := s.own(s.shared(p)); len(own) == 0 || slices.ContainsFunc(own, func(g gtid.ID) bool { return !s.Wrote(g) }) {
 		return nil
 	}
 	return s.dialect.findUpkeep(ctx, s, p, logMark{})
@@ -85,7 +85,7 @@ func (s *server) forgiveFor(ctx context.Context, p *server) error {
 // promoted, that replica could not follow s.
 func (l servers) needLogsOf(s *server, position gtid.List) bool {
 	return slices.ContainsFunc(l.usable().without(s), func(other *server) bool {
-		return other.source.running() && !other.broken() && other.applied.Behind(position) > 0
+		return other.Source.Running() && !other.Broken() && other.Applied.Behind(position) > 0
 	})
 }
 
@@ -99,22 +99,22 @@ type upkeepWatch struct {
 }
 
 func (w *upkeepWatch) update(ctx context.Context, s *server) {
-	if !s.usable() || s.source.host == "" {
+	if !s.Usable() || s.Source.Host == "" {
 		*w = upkeepWatch{}
 		return
 	}
-	if !s.errant() {
+	if !s.Errant() {
 		s.Batch(ctx, &s.polls.mark, func(ctx context.Context) {
 			short, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 			defer cancel()
-			if r, err := s.One(short, s.Spell("SHOW MASTER STATUS")); err == nil && s.look(ctx) == nil && !s.errant() {
-				*w = upkeepWatch{mark: logMark{r["File"], r.Uint("Position"), s.history}}
+			if r, err := s.One(short, s.Spell("SHOW MASTER STATUS")); err == nil && s.look(ctx) == nil && !s.Errant() {
+				*w = upkeepWatch{mark: logMark{r["File"], r.Uint("Position"), s.History}}
 			}
 		})
 		return
 	}
-	if position := s.strays().String(); position != w.checked {
+	if position := s.ErrantGTIDs().String(); position != w.checked {
 		w.found = s.dialect.findUpkeep(ctx, s, nil, w.mark)
-		w.checked, w.reached = position, s.slavePos
+		w.checked, w.reached = position, s.SlavePos
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"path/filepath"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
@@ -89,7 +91,7 @@ func (c *Cluster) carryOut(ctx context.Context, plan *Plan, before *original) er
 	j, err := c.join(ctx, plan.Clone)
 	unfinished := c.journal().Exists()
 	err = c.undoAfter(ctx, err)
-	undone := unfinished && c.self.err == nil && !c.self.cloning
+	undone := unfinished && c.self.Err == nil && !c.self.Cloning
 	plan.Rescued, before.replaced = j.Rescued, j.replaced && !undone
 	return err
 }
@@ -145,7 +147,7 @@ func (c *Cluster) configure(ctx context.Context, plan *Plan, before *original) e
 // restart.
 func (c *Cluster) lead(ctx context.Context) error {
 	s := c.self
-	if s.claims() {
+	if s.ClaimsPrimary() {
 		c.Close() // locks are taken in order
 		c.survey(ctx)
 		if err := c.lockAll(ctx); err != nil || c.servers.writer() == s {
@@ -159,13 +161,13 @@ func (c *Cluster) lead(ctx context.Context) error {
 // found makes the local server the primary of a new cluster.
 func (c *Cluster) found(ctx context.Context) error {
 	s := c.self
-	twoWay := s.source.host != ""
+	twoWay := s.Source.Host != ""
 	if twoWay {
 		if err := s.drainSource(ctx); err != nil {
 			return err
 		}
 	}
-	if err := s.open(ctx, alone); err != nil {
+	if err := s.open(ctx, topology.Alone); err != nil {
 		return err
 	}
 	if err := s.replicate(ctx, "create the database drover", createTables); err != nil {
@@ -176,7 +178,7 @@ func (c *Cluster) found(ctx context.Context) error {
 			return err
 		}
 	}
-	return s.claim(ctx, s.record.epoch, alone)
+	return s.claim(ctx, s.Record.Epoch, topology.Alone)
 }
 
 // reopen makes the local primary writable again, if that is safe. All usable servers must be locked.
@@ -184,8 +186,8 @@ func (c *Cluster) reopen(ctx context.Context) error {
 	if c.servers.primary() != c.self {
 		return fmt.Errorf("%s is no longer the primary: see drover mariadb status", c.self.Name)
 	}
-	if err := c.servers.mayReopen(c.self); err != nil {
+	if err := decide.MayReopen(c.servers.states(), &c.self.State); err != nil {
 		return fmt.Errorf("%s stays read-only: %w", c.self.Name, err)
 	}
-	return c.self.open(ctx, c.self.record.alone)
+	return c.self.open(ctx, c.self.Record.Alone)
 }

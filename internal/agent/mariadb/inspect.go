@@ -6,15 +6,16 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
 // An inspection holds what Cluster.inspect and inspectSelf find beyond each server's basic state: problems, the hosts that
 // may acknowledge commits, and scheduled events.
 type inspection struct {
 	problems []Problem
-	ackers   ackers // the ackers note that the primary should store
-	events   events // of the primary
-	complete bool   // all queries to the primary succeeded
+	ackers   topology.Ackers // the ackers note that the primary should store
+	events   events          // of the primary
+	complete bool            // all queries to the primary succeeded
 
 	mismatched bool // the local server has missed transactions of the primary for good
 	runsEvents bool // the local server has enabled events; only the agent asks
@@ -54,7 +55,7 @@ func (c *Cluster) inspect(ctx context.Context) {
 func (c *Cluster) inspectSelf(ctx context.Context) {
 	s := c.self
 	c.upkeep.update(ctx, s)
-	if p := c.servers.primary(); s.usable() && p != nil && p != s {
+	if p := c.servers.primary(); s.Usable() && p != nil && p != s {
 		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()
 		s.Batch(ctx, &s.polls.events, func(ctx context.Context) {
@@ -77,7 +78,7 @@ const stallLimit = 2 * time.Second
 // transactions. An entry keeps its start time until the replica receives more.
 func (c *Cluster) trackStalls(now time.Time, p *server) {
 	stalls := map[string]stall{}
-	for _, s := range c.servers.usable().where(func(s *server) bool { return s.follows(p) }) {
+	for _, s := range c.servers.usable().where(func(s *server) bool { return s.Follows(p.Address) }) {
 		if old, ok := c.stalls[s.Name]; ok && s.standsAt(old.reading) {
 			stalls[s.Name] = old
 		} else if r := s.reading(p); s.standsAt(r) {
@@ -112,7 +113,7 @@ func (c *Cluster) awaitStalls(ctx context.Context) {
 // hosts or scheduled events than are stored, and a commit on p is likely to finish.
 func (c *Cluster) notesDue(p *server) bool {
 	_, changed := p.nextSchedule(c.seen.events)
-	return c.seen.complete && p.canCommit() && (changed || p.originsDue() || !p.record.notes.has(ackersNote, c.seen.ackers))
+	return c.seen.complete && p.canCommit() && (changed || p.originsDue() || !p.Record.Notes.Has(topology.AckersNote, c.seen.ackers))
 }
 
 // takeNotes stores in drover.notes which hosts may acknowledge commits, and the state of the event scheduler and its events.
@@ -122,7 +123,7 @@ func (c *Cluster) takeNotes(ctx context.Context, p *server) error {
 	if err != nil {
 		return err
 	}
-	if err := c.writeNote(ctx, p, ackersNote, a); err != nil {
+	if err := c.writeNote(ctx, p, topology.AckersNote, a); err != nil {
 		return err
 	}
 	if err := c.noteOrigins(ctx, p); err != nil {

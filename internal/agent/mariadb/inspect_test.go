@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology/topologytest"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
@@ -18,22 +19,22 @@ func TestReplicaThatStandsStill(t *testing.T) {
 		want          string
 	}{
 		{"nothing is written", func(_, _ *server) {}, func(_, _ *server) {}, "protected []"},
-		{"the primary has just committed", func(_, _ *server) {}, func(p, _ *server) { p.at(101) }, "protected []"},
-		{"a long transaction is arriving", func(p, _ *server) { p.at(101) }, func(_, r *server) { r.source.logPos++ }, "protected []"},
-		{"nothing arrives", func(p, _ *server) { p.at(101) }, func(_, _ *server) {}, "waiting [WAITING STALLED]"},
-		{"RESET MASTER", func(_, _ *server) {}, func(p, _ *server) { p.at(1) }, "waiting [WAITING BROKEN]"},
-		{"it has stopped applying", func(_, _ *server) {}, func(_, r *server) { r.source.applying = false }, "unproven [STOPPED]"},
+		{"the primary has just committed", func(_, _ *server) {}, func(p, _ *server) { topologytest.SetPosition(&p.Facts, 101) }, "protected []"},
+		{"a long transaction is arriving", func(p, _ *server) { topologytest.SetPosition(&p.Facts, 101) }, func(_, r *server) { r.Source.LogPos++ }, "protected []"},
+		{"nothing arrives", func(p, _ *server) { topologytest.SetPosition(&p.Facts, 101) }, func(_, _ *server) {}, "waiting [WAITING STALLED]"},
+		{"RESET MASTER", func(_, _ *server) {}, func(p, _ *server) { topologytest.SetPosition(&p.Facts, 1) }, "waiting [WAITING BROKEN]"},
+		{"it has stopped applying", func(_, _ *server) {}, func(_, r *server) { r.Source.Applying = false }, "unproven [STOPPED]"},
 		{
 			"it knows a domain that the primary never had", func(_, _ *server) {},
 			func(_, r *server) {
-				r.source.received = gtid.List{{Domain: 0, Server: 1, Seq: 100}, {Domain: 7, Server: 9, Seq: 5}}
+				r.Source.Received = gtid.List{{Domain: 0, Server: 1, Seq: 100}, {Domain: 7, Server: 9, Seq: 5}}
 			}, "protected []",
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := healthy(2)
 			cluster, p, r := &Cluster{servers: l, self: l[0]}, l[0], l[1]
-			p.writable, p.semiSync, r.acking, r.source.io, r.source.applying = true, true, true, "Yes", true
+			p.Writable, p.SemiSync, r.Acking, r.Source.IO, r.Source.Applying = true, true, true, "Yes", true
 			c.before(p, r)
 			cluster.trackStalls(time.Unix(0, 0), p)
 			c.after(p, r)

@@ -39,7 +39,7 @@ type job struct {
 
 // startDue starts the jobs that the state of c calls for.
 func (j *jobs) startDue(ctx context.Context, c *Cluster) {
-	if c.self.err == nil && c.journal().Exists() {
+	if c.self.Err == nil && c.journal().Exists() {
 		j.start(ctx, c, &j.undo, "undo its unfinished clone", j.undoClone)
 	}
 	p, before := c.servers.writer(), j.replicas
@@ -57,7 +57,7 @@ func (j *jobs) startDue(ctx context.Context, c *Cluster) {
 	if j.memoryDue.Load() {
 		j.start(ctx, c, &j.memory, "compare its MEMORY tables", j.compareMemory)
 	}
-	if every, v := c.config.VerifyEvery, p.record.verified(); every > 0 && time.Since(j.started) >= min(every, verifyDelay) && v.due(every) {
+	if every, v := c.config.VerifyEvery, verifiedIn(&p.Record); every > 0 && time.Since(j.started) >= min(every, verifyDelay) && v.due(every) {
 		j.start(ctx, c, &j.verify, "compare its replicas", j.compareAll)
 	}
 }
@@ -107,7 +107,7 @@ func (j *jobs) undoClone(ctx context.Context, c *Cluster) error {
 
 // compareMemory finds the rows that a restart has taken from a replica.
 func (j *jobs) compareMemory(ctx context.Context, c *Cluster) error {
-	if c.visit(ctx, c.self); !c.self.writable {
+	if c.visit(ctx, c.self); !c.self.Writable {
 		return errPrimaryMoved
 	}
 	j.memoryDue.Store(false)
@@ -128,8 +128,8 @@ func (j *jobs) compareMemory(ctx context.Context, c *Cluster) error {
 
 func (j *jobs) compareAll(ctx context.Context, c *Cluster) error {
 	c.survey(ctx)
-	p, epoch := c.self, c.self.record.epoch
-	if v := p.record.verified(); p != c.servers.writer() || !v.due(c.config.VerifyEvery) { // the agent's view was older
+	p, epoch := c.self, c.self.Record.Epoch
+	if v := verifiedIn(&p.Record); p != c.servers.writer() || !v.due(c.config.VerifyEvery) { // the agent's view was older
 		return nil
 	}
 	result, err := c.Verify(ctx, VerifyOptions{Wait: DefaultVerifyWait})

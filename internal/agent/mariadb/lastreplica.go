@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
 // notify sends a sentence to the operator.
@@ -16,7 +18,7 @@ func (c *Cluster) notify(format string, args ...any) {
 // lastReplica reports whether p uses semi-sync and no server but the local one acknowledges, so that p's commits wait
 // while the local server is away.
 func (c *Cluster) lastReplica(p *server) bool {
-	return p.semiSync && len(c.servers.without(c.self).witnesses(p)) == 0
+	return p.SemiSync && len(c.servers.without(c.self).witnesses(p)) == 0
 }
 
 // soleWitness reports whether the local server is the only replica that acknowledges the commits of the primary p.
@@ -38,7 +40,7 @@ func (c *Cluster) keepWriting(ctx context.Context, p *server) error {
 	}
 	_, err := c.Alone(ctx, false)
 	if err == nil && c.servers.writer() == p {
-		err = p.markAlone(ctx, alone) // alonePlanned would not end by itself
+		err = p.markAlone(ctx, topology.Alone) // alonePlanned would not end by itself
 	}
 	c.servers.usable().without(s).atOnce(func(other *server) {
 		if err := other.unlock(ctx); err != nil {
@@ -54,8 +56,4 @@ func (c *Cluster) keepWriting(ctx context.Context, p *server) error {
 		c.notify("Writes wait until %s has caught up, unless you run drover mariadb alone.", s.Name)
 	}
 	return c.lockSelf(ctx)
-}
-
-func (s *server) unlock(ctx context.Context) error {
-	return s.Do(ctx, "unlock", "DO RELEASE_ALL_LOCKS()")
 }

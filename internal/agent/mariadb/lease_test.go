@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -9,15 +10,6 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/store/memory"
 	"github.com/drover-lvs/drover/test/must"
 )
-
-func TestHungPrimaryKeepsItsLeaseOnlyWithoutReplicas(t *testing.T) {
-	for replicas, want := range []bool{true, false} {
-		v := ready(2, 0)
-		if v.still, v.self.ackers = hungLimit, replicas; v.deservesLease() != want {
-			t.Errorf("with %d replicas: got %t", replicas, !want)
-		}
-	}
-}
 
 func TestLeaseEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -49,5 +41,45 @@ func TestLeaseEnds(t *testing.T) {
 		if first.giveBack(ctx, keys()); len(keys().Values) > 0 {
 			t.Error("an agent frees only a lease that it has detached, not the one in its name")
 		}
+	})
+}
+
+func TestLease(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, shared := t.Context(), memory.New()
+		agent := func(name string) *lease {
+			l := &lease{store: shared.Client(), key: leaseKey, name: name}
+			t.Cleanup(l.detach)
+			return l
+		}
+		take := func(l *lease, want error) store.State {
+			t.Helper()
+			if err := l.take(ctx); !errors.Is(err, want) {
+				t.Fatalf("%s: got %v, want %v", l.name, err, want)
+			}
+			s, _ := shared.Client().List(ctx, "")
+			if l.holds(s) != (want == nil) {
+				t.Fatalf("%s: holds is %t", l.name, l.holds(s))
+			}
+			return s
+		}
+		db1, restarted, db2 := agent("db1"), agent("db1"), agent("db2")
+		first := take(db1, nil).Find(leaseKey).Version
+		db1.detach()
+		take(restarted, nil)
+		shared.Down(true)
+		time.Sleep(time.Minute)
+		shared.Down(false)
+		take(restarted, nil)
+		time.Sleep(time.Minute)
+		s := take(db2, store.ErrChanged)
+		if got := s.Find(leaseKey).Version; got != first {
+			t.Errorf("the lease was free in between: version %d, want %d", got, first)
+		}
+		restarted.giveBack(ctx, s)
+		take(db2, nil)
+		db2.detach()
+		time.Sleep(leaseTime + time.Second)
+		take(db1, nil)
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
@@ -30,8 +31,8 @@ var faults = map[string]func(*mock){
 	},
 	"hangs": func(m *mock) { m.hung = true },
 	"restarts": func(m *mock) {
-		m.down, m.dialErr, m.source.received = false, nil, m.slavePos
-		m.writable, m.semiSync, m.waiting, m.witness, m.acking = false, false, false, false, false
+		m.down, m.dialErr, m.Source.Received = false, nil, m.SlavePos
+		m.Writable, m.SemiSync, m.Waiting, m.Witness, m.Acking = false, false, false, false, false
 	},
 
 	"commits":        (*mock).insert,
@@ -39,44 +40,44 @@ var faults = map[string]func(*mock){
 	"is busy":        func(m *mock) { m.busy = true },
 	"runs DELETE":    func(m *mock) { m.commit("Query", "DELETE FROM orders") },
 	"runs FLUSH":     func(m *mock) { m.commit("Query", "FLUSH PRIVILEGES") },
-	"rotates":        func(m *mock) { m.log("Gtid_list", m.history.String()) },
-	"purges":         func(m *mock) { m.logs, m.expired = nil, true; m.log("Gtid_list", m.history.String()) },
-	"resets its log": func(m *mock) { m.history, m.applied, m.slavePos = nil, nil, nil; m.insert() },
-	"misses an ack":  func(m *mock) { m.waiting = true },
-	"gets the ack":   func(m *mock) { m.waiting = false },
-	"stops waiting":  func(m *mock) { m.semiSync = false },
-	"goes alone":     func(m *mock) { m.semiSync, m.record.alone = false, alone; m.beat() },
-	"plans alone":    func(m *mock) { m.semiSync, m.record.alone = false, alonePlanned; m.beat() },
+	"rotates":        func(m *mock) { m.log("Gtid_list", m.History.String()) },
+	"purges":         func(m *mock) { m.logs, m.expired = nil, true; m.log("Gtid_list", m.History.String()) },
+	"resets its log": func(m *mock) { m.History, m.Applied, m.SlavePos = nil, nil, nil; m.insert() },
+	"misses an ack":  func(m *mock) { m.Waiting = true },
+	"gets the ack":   func(m *mock) { m.Waiting = false },
+	"stops waiting":  func(m *mock) { m.SemiSync = false },
+	"goes alone":     func(m *mock) { m.SemiSync, m.Record.Alone = false, topology.Alone; m.beat() },
+	"plans alone":    func(m *mock) { m.SemiSync, m.Record.Alone = false, topology.AlonePlanned; m.beat() },
 	"has a stranger": func(m *mock) { m.strangers = result("user", "repl", "host", "192.0.2.9:40000") },
 	"counts 2":       failedOver(2),
 	"counts 3":       failedOver(3),
-	"has no notes":   func(m *mock) { m.record.notes = nil },
+	"has no notes":   func(m *mock) { m.Record.Notes = nil },
 	"takes over": func(m *mock) {
-		m.source, m.witness, m.acking, m.writable = source{}, false, false, true
-		m.record = record{epoch: m.record.epoch + 1, name: m.Name, serverID: m.id, alone: alone, fork: m.history, notes: m.record.notes}
+		m.Source, m.Witness, m.Acking, m.Writable = topology.Source{}, false, false, true
+		m.Record = topology.Record{Epoch: m.Record.Epoch + 1, Name: m.Name, ServerID: m.ID, Alone: topology.Alone, Fork: m.History, Notes: m.Record.Notes}
 		m.insert()
 	},
 	"imports a domain": func(m *mock) {
 		g := gtid.List{{Domain: 7, Server: 9, Seq: 1}}
-		m.history, m.applied = slices.Concat(m.history, g), slices.Concat(m.applied, g)
+		m.History, m.Applied = slices.Concat(m.History, g), slices.Concat(m.Applied, g)
 	},
-	"protects": func(m *mock) { m.semiSync, m.record.alone = true, notAlone; m.beat() },
+	"protects": func(m *mock) { m.SemiSync, m.Record.Alone = true, topology.NotAlone; m.beat() },
 
 	"lags":            func(m *mock) { m.lagging = true },
 	"stalls":          func(m *mock) { m.stalled = true },
 	"catches up":      func(m *mock) { m.lagging, m.stalled = false, false },
-	"stops receiving": func(m *mock) { m.source.io, m.acking = "No", false },
-	"stops applying":  func(m *mock) { m.source.applying = false },
-	"breaks":          func(m *mock) { m.source.applying, m.source.sqlError = false, "Duplicate entry" },
-	"detaches":        func(m *mock) { m.source, m.witness, m.acking = source{}, false, false },
+	"stops receiving": func(m *mock) { m.Source.IO, m.Acking = "No", false },
+	"stops applying":  func(m *mock) { m.Source.Applying = false },
+	"breaks":          func(m *mock) { m.Source.Applying, m.Source.SQLError = false, "Duplicate entry" },
+	"detaches":        func(m *mock) { m.Source, m.Witness, m.Acking = topology.Source{}, false, false },
 	"follows db2":     func(m *mock) { m.follow(m.site.mocks[1]) },
 	"follows db3":     func(m *mock) { m.follow(m.site.mocks[2]) },
-	"filters":         func(m *mock) { m.source.filter = "shop" },
-	"is writable":     func(m *mock) { m.writable = true },
-	"is stranded":     func(m *mock) { m.marked, m.witness = true, false },
-	"is half cloned":  func(m *mock) { m.cloning, m.source, m.witness = true, source{}, false },
+	"filters":         func(m *mock) { m.Source.Filter = "shop" },
+	"is writable":     func(m *mock) { m.Writable = true },
+	"is stranded":     func(m *mock) { m.marked, m.Witness = true, false },
+	"is half cloned":  func(m *mock) { m.Cloning, m.Source, m.Witness = true, topology.Source{}, false },
 
-	"is new":            func(m *mock) { m.record, m.semiSync, m.witness = record{}, false, false },
+	"is new":            func(m *mock) { m.Record, m.SemiSync, m.Witness = topology.Record{}, false, false },
 	"is unsafe":         func(m *mock) { m.variables["sync_binlog"] = "0" },
 	"has server_id 1":   func(m *mock) { m.variables["server_id"] = "1" },
 	"is empty":          answers("schema_name name", nil),

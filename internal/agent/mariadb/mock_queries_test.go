@@ -5,39 +5,40 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // query answers a SELECT or a SHOW. A query that it does not know finds no rows.
 func (m *mock) query(text string) (rows []sqlconn.Row) {
 	has := func(part string) bool { return strings.Contains(text, part) }
-	switch s, r := m.source, m.record; {
-	case has("SHOW SLAVE STATUS") && s.host != "":
-		return result("Master_Host", s.host, "Master_Port", s.port, "Master_Server_Id", s.id, "Gtid_IO_Pos", s.received,
-			"Slave_IO_Running", s.io, "Slave_SQL_Running", when(s.applying, "Yes"), "Using_Gtid", when(s.byGTID, "Slave_Pos"),
-			"Last_IO_Errno", s.ioErrno, "Last_SQL_Error", s.sqlError, "Replicate_Do_DB", s.filter,
-			"Read_Master_Log_Pos", s.received.LastSeq(0), "Exec_Master_Log_Pos", m.slavePos.LastSeq(0))
+	switch s, r := m.Source, m.Record; {
+	case has("SHOW SLAVE STATUS") && s.Host != "":
+		return result("Master_Host", s.Host, "Master_Port", s.Port, "Master_Server_Id", s.ID, "Gtid_IO_Pos", s.Received,
+			"Slave_IO_Running", s.IO, "Slave_SQL_Running", when(s.Applying, "Yes"), "Using_Gtid", when(s.ByGTID, "Slave_Pos"),
+			"Last_IO_Errno", s.IOErrno, "Last_SQL_Error", s.SQLError, "Replicate_Do_DB", s.Filter,
+			"Read_Master_Log_Pos", s.Received.LastSeq(0), "Exec_Master_Log_Pos", m.SlavePos.LastSeq(0))
 	case has("@@gtid_binlog_state"):
-		return result("id", m.id, "writable", when(m.writable, "1"), "semi", when(m.semiSync, "1"), "witness", when(m.witness, "1"),
-			"binlog", m.applied, "slave", m.slavePos, "state", m.history, "cloning", when(m.cloning, "1"))
+		return result("id", m.ID, "writable", when(m.Writable, "1"), "semi", when(m.SemiSync, "1"), "witness", when(m.Witness, "1"),
+			"binlog", m.Applied, "slave", m.SlavePos, "state", m.History, "cloning", when(m.Cloning, "1"))
 	case has("SHOW GLOBAL STATUS"):
 		return pairs("Variable_name", "Value", sqlconn.Row{
-			"Rpl_semi_sync_master_status": when(m.semiSync, "ON"), "Rpl_semi_sync_master_clients": fmt.Sprint(m.clients()),
-			"Rpl_semi_sync_slave_status": when(m.acking, "ON"), "Rpl_semi_sync_master_wait_sessions": when(m.waiting, "1"),
+			"Rpl_semi_sync_master_status": when(m.SemiSync, "ON"), "Rpl_semi_sync_master_clients": fmt.Sprint(m.clients()),
+			"Rpl_semi_sync_slave_status": when(m.Acking, "ON"), "Rpl_semi_sync_master_wait_sessions": when(m.Waiting, "1"),
 		})
 	case has("SHOW GLOBAL VARIABLES"):
 		return pairs("Variable_name", "Value", m.variables)
 	case has("FROM drover.state"):
-		return result("epoch", r.epoch, "name", r.name, "server_id", r.serverID, "alone", r.alone, "fork", r.fork, "ms", r.heartbeat.Milliseconds())
+		return result("epoch", r.Epoch, "name", r.Name, "server_id", r.ServerID, "alone", r.Alone, "fork", r.Fork, "ms", r.Heartbeat.Milliseconds())
 	case has("FROM drover.notes"):
-		return append(pairs("name", "value", r.notes), sqlconn.Row{"name": strandedNote, "value": when(m.marked, "1")})
+		return append(pairs("name", "value", r.Notes), sqlconn.Row{"name": topology.StrandedNote, "value": when(m.marked, "1")})
 	case has("SELECT host FROM"):
 		for _, peer := range m.site.mocks {
 			rows = append(rows, result("host", peer.Address)...)
 		}
 	case has("acking FROM"), has("SHOW SLAVE HOSTS"):
 		for _, peer := range m.replicas() {
-			rows = append(rows, result("user", replicaAccount, "host", peer.Address.String()+":40000", "Server_id", peer.id, "acking", m.clients())...)
+			rows = append(rows, result("user", replicaAccount, "host", peer.Address.String()+":40000", "Server_id", peer.ID, "acking", m.clients())...)
 		}
 		for _, peer := range m.strangers {
 			rows = append(rows, result("user", peer["user"], "host", peer["host"], "acking", m.clients())...)
@@ -50,7 +51,7 @@ func (m *mock) query(text string) (rows []sqlconn.Row) {
 		return result("File", len(m.logs)-1, "Position", firstEvent+len(m.logs[len(m.logs)-1]))
 	case has("BINLOG_GTID_POS('',"): // of a snapshot
 		m.site.dumped = r
-		return result("position", m.applied)
+		return result("position", m.Applied)
 	case has("BINLOG"):
 		return m.events(text)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -15,10 +16,10 @@ import (
 // domain and no rows.
 type mock struct {
 	Member
-	facts
+	topology.Facts
 	site *site
 
-	relay     facts           // of its source, as far as it has received
+	relay     topology.Facts  // of its source, as far as it has received
 	logs      [][]sqlconn.Row // binary logs, named by their index; they have only its own transactions
 	variables sqlconn.Row
 	strangers []sqlconn.Row            // semi-sync replicas outside the cluster, as the process list shows them
@@ -38,34 +39,34 @@ type mock struct {
 
 func (m *mock) replicas() []*mock {
 	return slices.DeleteFunc(slices.Clone(m.site.mocks), func(r *mock) bool {
-		return r.down || r.source.host != m.Address.String() || r.source.io != "Yes"
+		return r.down || r.Source.Host != m.Address.String() || r.Source.IO != "Yes"
 	})
 }
 
 func (m *mock) clients() int {
-	return len(m.strangers) + len(slices.DeleteFunc(m.replicas(), func(r *mock) bool { return !r.acking }))
+	return len(m.strangers) + len(slices.DeleteFunc(m.replicas(), func(r *mock) bool { return !r.Acking }))
 }
 
-func (m *mock) blocked() bool { return m.hung || m.semiSync && (m.waiting || m.clients() == 0) }
+func (m *mock) blocked() bool { return m.hung || m.SemiSync && (m.Waiting || m.clients() == 0) }
 
 func (m *mock) log(kind, info string) {
 	if kind == "Gtid_list" || kind == "Format_desc" {
 		m.logs = append(m.logs, nil)
 	}
 	file := &m.logs[len(m.logs)-1]
-	*file = append(*file, sqlconn.Row{"Pos": fmt.Sprint(firstEvent + len(*file)), "Event_type": kind, "Info": info, "position": m.applied.String()})
+	*file = append(*file, sqlconn.Row{"Pos": fmt.Sprint(firstEvent + len(*file)), "Event_type": kind, "Info": info, "position": m.Applied.String()})
 }
 
 // commit logs a transaction with one event.
 func (m *mock) commit(kind, info string) {
-	next := gtid.List{{Server: m.id, Seq: m.applied.LastSeq(0) + 1}}
+	next := gtid.List{{Server: m.ID, Seq: m.Applied.LastSeq(0) + 1}}
 	m.log("Gtid", "GTID "+next.String())
 	m.log(kind, info)
-	m.history, m.applied = append(next.Lacks(m.history), next...), next
+	m.History, m.Applied = append(next.Lacks(m.History), next...), next
 }
 
 func (m *mock) beat() {
-	m.record.heartbeat, m.beatAt = m.record.heartbeat+beatEvery, time.Now()
+	m.Record.Heartbeat, m.beatAt = m.Record.Heartbeat+beatEvery, time.Now()
 	m.commit("Table_map", "table_id: 1 (drover.heartbeat)")
 }
 
@@ -73,54 +74,54 @@ func (m *mock) beat() {
 func (m *mock) insert() {
 	m.commit("Table_map", "table_id: 2 (shop.orders)")
 	m.log("Table_map", "table_id: 3 (shop.items)")
-	if m.waiting = m.blocked(); !m.waiting {
-		m.site.confirmed = m.applied[0]
+	if m.Waiting = m.blocked(); !m.Waiting {
+		m.site.confirmed = m.Applied[0]
 	}
 }
 
 func (m *mock) note(name, value string) {
-	next := notes{} // replicas share the old map
-	maps.Copy(next, m.record.notes)
+	next := topology.Notes{} // replicas share the old map
+	maps.Copy(next, m.Record.Notes)
 	next[name] = value
-	m.record.notes = next
+	m.Record.Notes = next
 }
 
 // replicate runs both threads until they are idle.
 func (m *mock) replicate() {
-	p := m.site.at(m.source.host)
+	p := m.site.at(m.Source.Host)
 	switch {
 	case m.down || p == nil:
 		return
-	case m.source.io == "No":
+	case m.Source.IO == "No":
 	case p.down:
-		m.source.io = "Connecting"
-	case p.expired && m.slavePos.Behind(p.slavePos) > 0:
-		m.source.io, m.source.ioErrno = "No", sqlconn.CodeBinlogGone
-	case !m.stalled && m.source.received.Behind(p.applied) > 0:
-		m.relay, m.source.received, p.waiting = p.facts, p.applied, p.waiting && !m.acking
+		m.Source.IO = "Connecting"
+	case p.expired && m.SlavePos.Behind(p.SlavePos) > 0:
+		m.Source.IO, m.Source.IOErrno = "No", sqlconn.CodeBinlogGone
+	case !m.stalled && m.Source.Received.Behind(p.Applied) > 0:
+		m.relay, m.Source.Received, p.Waiting = p.Facts, p.Applied, p.Waiting && !m.Acking
 		fallthrough
 	default:
-		m.source.io, m.source.id = "Yes", p.id
+		m.Source.IO, m.Source.ID = "Yes", p.ID
 	}
 	switch {
-	case !m.source.applying || m.lagging || m.slavePos.Behind(m.source.received) == 0:
-	case m.source.sqlError == "Duplicate entry":
-		m.source.applying = false
-	case m.slavePos.Behind(m.applied) > 0:
-		m.source.applying, m.source.sqlError = false, "out-of-order sequence number"
+	case !m.Source.Applying || m.lagging || m.SlavePos.Behind(m.Source.Received) == 0:
+	case m.Source.SQLError == "Duplicate entry":
+		m.Source.Applying = false
+	case m.SlavePos.Behind(m.Applied) > 0:
+		m.Source.Applying, m.Source.SQLError = false, "out-of-order sequence number"
 	default:
-		m.history, m.applied, m.slavePos, m.record, m.source.sqlError = m.relay.history, m.relay.applied, m.relay.applied, m.relay.record, ""
+		m.History, m.Applied, m.SlavePos, m.Record, m.Source.SQLError = m.relay.History, m.relay.Applied, m.relay.Applied, m.relay.Record, ""
 	}
 }
 
 func (m *mock) start(receiver, applier bool) {
-	if m.source.io == "No" && !m.source.applying && m.source.byGTID {
-		m.source.received = m.slavePos // the relay log is lost
+	if m.Source.IO == "No" && !m.Source.Applying && m.Source.ByGTID {
+		m.Source.Received = m.SlavePos // the relay log is lost
 	}
-	if receiver && m.source.io == "No" {
-		m.source.io, m.acking = "Connecting", m.witness
+	if receiver && m.Source.IO == "No" {
+		m.Source.IO, m.Acking = "Connecting", m.Witness
 	}
-	m.source.applying = m.source.applying || applier
+	m.Source.Applying = m.Source.Applying || applier
 }
 
 // String returns the server's state as scenarios spell it.
@@ -128,28 +129,28 @@ func (m *mock) String() string {
 	if m.down {
 		return m.Name + " down"
 	}
-	words, p := []string{m.Name}, m.site.at(m.source.host)
+	words, p := []string{m.Name}, m.site.at(m.Source.Host)
 	add := func(word string, holds bool) {
 		if holds {
 			words = append(words, word)
 		}
 	}
-	primary := p == nil && m.record.serverID == m.id
+	primary := p == nil && m.Record.ServerID == m.ID
 	if p != nil {
 		words = append(words, "follows", p.Name)
 	}
 	add("primary", primary)
 	add("detached", p == nil && !primary)
-	add("writable", m.writable)
-	add("semi-sync", m.semiSync)
-	add("waiting", m.waiting)
-	add("alone", primary && m.record.alone == alone)
-	add("alone-planned", primary && m.record.alone == alonePlanned)
-	add("witness", m.witness)
-	add("io-stopped", p != nil && m.source.io == "No")
-	add("sql-stopped", p != nil && !m.source.applying)
+	add("writable", m.Writable)
+	add("semi-sync", m.SemiSync)
+	add("waiting", m.Waiting)
+	add("alone", primary && m.Record.Alone == topology.Alone)
+	add("alone-planned", primary && m.Record.Alone == topology.AlonePlanned)
+	add("witness", m.Witness)
+	add("io-stopped", p != nil && m.Source.IO == "No")
+	add("sql-stopped", p != nil && !m.Source.Applying)
 	add("stranded", m.marked)
 	add("cloned", m.loaded)
-	add("behind", !m.history.Has(m.site.confirmed)) // on a writable primary, that commit is lost
+	add("behind", !m.History.Has(m.site.confirmed)) // on a writable primary, that commit is lost
 	return strings.Join(words, " ")
 }

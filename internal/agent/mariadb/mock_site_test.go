@@ -16,6 +16,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
@@ -32,8 +33,8 @@ type site struct {
 
 	mu        sync.Mutex // guards the mocks and the fields below
 	mocks     []*mock
-	confirmed gtid.ID // the last commit that an application has seen succeed
-	dumped    record  // in the last dump
+	confirmed gtid.ID         // the last commit that an application has seen succeed
+	dumped    topology.Record // in the last dump
 }
 
 // isolate returns a configuration that reaches nothing of this machine. MariaDB's client programs succeed and do nothing.
@@ -62,10 +63,10 @@ func newSite(t *testing.T, config Config, layout string) *site {
 	for i := range l { // only the local server has an address of this machine, 127.0.0.1
 		l[i].Address = netip.AddrFrom4([4]byte{127, 0, byte(i + 1 - self), 1})
 	}
-	var known ackers
+	var known topology.Ackers
 	for _, from := range l {
 		config.Members, known.Servers = append(config.Members, from.Member), append(known.Servers, from.Address.String())
-		s.mocks = append(s.mocks, &mock{Member: from.Member, facts: from.facts, site: s, beatAt: time.Now(), triggers: map[string]func(){}})
+		s.mocks = append(s.mocks, &mock{Member: from.Member, Facts: from.Facts, site: s, beatAt: time.Now(), triggers: map[string]func(){}})
 	}
 	s.Cluster, err = Open(config, nil)
 	must.NoError(t, err)
@@ -82,13 +83,13 @@ func newSite(t *testing.T, config Config, layout string) *site {
 	return s
 }
 
-func (m *mock) setUp(known ackers) {
-	if m.writable, m.semiSync = !m.witness, !m.witness; m.witness {
+func (m *mock) setUp(known topology.Ackers) {
+	if m.Writable, m.SemiSync = !m.Witness, !m.Witness; m.Witness {
 		m.follow(m.site.mocks[0])
 	}
-	m.note(ackersNote, encode(known))
-	m.log("Gtid_list", m.history.String())
-	m.variables = sqlconn.Row{"server_id": fmt.Sprint(m.id), "log_bin_basename": "bin", "relay_log_basename": "relay", "skip_name_resolve": "ON"}
+	m.note(topology.AckersNote, topology.EncodeNote(known))
+	m.log("Gtid_list", m.History.String())
+	m.variables = sqlconn.Row{"server_id": fmt.Sprint(m.ID), "log_bin_basename": "bin", "relay_log_basename": "relay", "skip_name_resolve": "ON"}
 	for _, s := range (mariaDB{}).settings(m.site.Cluster, m.variables) {
 		m.variables[s.name] = s.value
 	}
@@ -99,7 +100,7 @@ func (m *mock) setUp(known ackers) {
 }
 
 func (m *mock) follow(p *mock) {
-	m.source = source{host: p.Address.String(), port: m.site.config.AdminPort, io: "No", byGTID: true}
+	m.Source = topology.Source{Host: p.Address.String(), Port: m.site.config.AdminPort, IO: "No", ByGTID: true}
 	m.start(true, true)
 }
 
@@ -142,8 +143,8 @@ func (s *site) advance() {
 	replicate()
 	for _, m := range s.mocks {
 		switch {
-		case m.down || !m.writable || m.blocked():
-		case m.record.serverID == m.id && time.Since(m.beatAt) >= beatEvery:
+		case m.down || !m.Writable || m.blocked():
+		case m.Record.ServerID == m.ID && time.Since(m.beatAt) >= beatEvery:
 			m.beat()
 		case m.busy:
 			m.insert()

@@ -9,6 +9,7 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -28,13 +29,13 @@ func (m *mock) answer(request string) (rows []sqlconn.Row, err error) {
 	switch {
 	case m.down:
 		return nil, io.EOF
-	case m.refuses != "" && strings.Contains(request, m.refuses), m.waiting && strings.Contains(request, "read_only=1"):
+	case m.refuses != "" && strings.Contains(request, m.refuses), m.Waiting && strings.Contains(request, "read_only=1"):
 		return nil, &mysql.MySQLError{Number: sqlconn.CodeLockWait}
-	case m.record.notes == nil && strings.HasSuffix(request, "FROM drover.notes"):
+	case m.Record.Notes == nil && strings.HasSuffix(request, "FROM drover.notes"):
 		return nil, &mysql.MySQLError{Number: sqlconn.CodeNoTable}
 	case strings.HasPrefix(request, "SELECT"), strings.HasPrefix(request, "SHOW"), request == "XA RECOVER":
 		return m.query(request), nil
-	case m.source.applying && strings.HasPrefix(request, "CHANGE MASTER"):
+	case m.Source.Applying && strings.HasPrefix(request, "CHANGE MASTER"):
 		return nil, &mysql.MySQLError{Number: 1198} // ER_SLAVE_MUST_STOP
 	case logged && m.blocked():
 		return nil, io.EOF // as when the client gives up
@@ -73,50 +74,50 @@ func (m *mock) execute(statement string, logged bool) {
 	case has("START SLAVE"):
 		m.start(!has("SQL_THREAD"), !has("IO_THREAD"))
 	case has("STOP SLAVE"):
-		if m.source.applying = m.source.applying && has("IO_THREAD"); !has("SQL_THREAD") {
-			m.source.io, m.acking = "No", false
+		if m.Source.Applying = m.Source.Applying && has("IO_THREAD"); !has("SQL_THREAD") {
+			m.Source.IO, m.Acking = "No", false
 		}
 	case has("RESET SLAVE"):
-		m.source = source{}
+		m.Source = topology.Source{}
 	case has("master_use_gtid=no"):
-		m.source.byGTID = false
+		m.Source.ByGTID = false
 	case has("CHANGE MASTER TO master_password"): // START SLAVE drops the relay log
 	case has("CHANGE MASTER"):
-		m.source = source{host: values["0"], port: int(values.Uint("1")), io: "No", byGTID: true}
+		m.Source = topology.Source{Host: values["0"], Port: int(values.Uint("1")), IO: "No", ByGTID: true}
 	case has("RESET MASTER"):
-		m.history, m.applied, m.logs = nil, nil, [][]sqlconn.Row{nil}
+		m.History, m.Applied, m.logs = nil, nil, [][]sqlconn.Row{nil}
 	case has("REPLACE INTO drover.state"):
-		r := &m.record
-		r.epoch, r.name, r.serverID = values.Uint("2"), values["3"], uint32(values.Uint("4"))
-		r.alone, r.fork = aloneMode(values.Uint("5")), set(m.site.t, values["6"])
+		r := &m.Record
+		r.Epoch, r.Name, r.ServerID = values.Uint("2"), values["3"], uint32(values.Uint("4"))
+		r.Alone, r.Fork = topology.AloneMode(values.Uint("5")), set(m.site.t, values["6"])
 	case has("UPDATE drover.state"):
-		m.record.alone = aloneMode(values.Uint("0"))
+		m.Record.Alone = topology.AloneMode(values.Uint("0"))
 	case has("'stranded'") && !logged:
 		m.marked = has("REPLACE")
-	case has("CREATE TABLE IF NOT EXISTS drover.notes") && m.record.notes == nil:
-		m.record.notes = notes{}
-	case has("INTO drover.notes") && m.record.notes != nil, has("DELETE FROM drover.notes"):
+	case has("CREATE TABLE IF NOT EXISTS drover.notes") && m.Record.Notes == nil:
+		m.Record.Notes = topology.Notes{}
+	case has("INTO drover.notes") && m.Record.Notes != nil, has("DELETE FROM drover.notes"):
 		m.note(values["0"], values["1"])
 	case has(session.CloningMark):
-		m.cloning = has("CREATE")
+		m.Cloning = has("CREATE")
 	case has("DROP DATABASE"):
-		m.record, m.marked, m.loaded = m.site.dumped, false, true
+		m.Record, m.marked, m.loaded = m.site.dumped, false, true
 	}
 }
 
 func (m *mock) assign(variable, value string) {
 	switch on := value == "1"; variable {
 	case "read_only":
-		m.writable = !on
+		m.Writable = !on
 	case "rpl_semi_sync_master_enabled":
-		m.semiSync, m.waiting = on, on && m.waiting
+		m.SemiSync, m.Waiting = on, on && m.Waiting
 	case "rpl_semi_sync_slave_enabled":
-		m.witness = on
+		m.Witness = on
 	case "gtid_slave_pos":
-		m.slavePos = set(m.site.t, value)
+		m.SlavePos = set(m.site.t, value)
 	case "gtid_binlog_state":
-		m.history = set(m.site.t, value)
-		m.applied = gtid.Farthest(m.history)
+		m.History = set(m.site.t, value)
+		m.Applied = gtid.Farthest(m.History)
 		m.log("Gtid_list", value)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
@@ -24,19 +25,21 @@ type monitor struct {
 }
 
 func newMonitor(m Member) *monitor {
-	return &monitor{hurry: make(chan struct{}, 1), last: server{Member: m, err: errNotAsked}}
+	return &monitor{hurry: make(chan struct{}, 1), last: server{State: topology.State{Member: m, Err: errNotAsked}}}
 }
 
 // run samples the server until ctx ends. It calls changed after each sample.
 func (m *monitor) run(ctx context.Context, c *Cluster, changed func()) {
-	s := &server{Member: m.last.Member, err: errNotAsked}
+	s := newServer(m.last.Member)
 	defer s.drop(errNotAsked)
 	for ctx.Err() == nil {
 		m.set(func() { m.asked = time.Now() })
 		c.visit(ctx, s)
-		m.set(func() { m.last, m.asked = server{Member: s.Member, facts: s.facts, err: s.err}, time.Time{} })
+		m.set(func() {
+			m.last, m.asked = server{State: topology.State{Member: s.Member, Facts: s.Facts, Err: s.Err}}, time.Time{}
+		})
 		changed()
-		m.rest(ctx, s, s.err == nil && s.Member == c.self.Member)
+		m.rest(ctx, s, s.Err == nil && s.Member == c.self.Member)
 	}
 }
 
@@ -73,7 +76,7 @@ func (m *monitor) sample() *server {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !m.asked.IsZero() && time.Since(m.asked) > silentAfter {
-		m.last = server{Member: m.last.Member, err: context.DeadlineExceeded}
+		m.last = server{State: topology.State{Member: m.last.Member, Err: context.DeadlineExceeded}}
 	}
 	return new(m.last)
 }
@@ -83,30 +86,5 @@ func nudge(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:
-	}
-}
-
-// A stopwatch measures how long the primary has finished no commit, and how long no server has taken writes. It counts at
-// most a second between two updates, so an agent that wakes from a freeze does not act on what it saw before.
-type stopwatch struct {
-	at            time.Time
-	beat          time.Duration
-	epoch         uint64
-	still, closed time.Duration
-}
-
-func (w *stopwatch) update(now time.Time, l servers) {
-	passed := min(now.Sub(w.at), time.Second)
-	w.at = now
-	switch p := l.writer(); {
-	case p == nil:
-		w.still, w.closed = 0, w.closed+passed
-		if l.primary() == nil { // a primary that comes back gets the whole of closedLimit
-			w.closed = 0
-		}
-	case p.record.heartbeat != w.beat || p.record.epoch != w.epoch:
-		*w = stopwatch{at: now, beat: p.record.heartbeat, epoch: p.record.epoch}
-	default:
-		w.still, w.closed = w.still+passed, 0
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
@@ -21,18 +22,18 @@ func (mySQL) confirmsAtShutdown() bool { return true }
 // errSourceBinlogGone is the number under which a MySQL replica reports its source's sqlconn.CodeBinlogGone.
 const errSourceBinlogGone = 13114
 
-func (mySQL) readFacts(ctx context.Context, s *session.Session) (f facts, err error) {
+func (mySQL) readFacts(ctx context.Context, s *session.Session) (f topology.Facts, err error) {
 	r, err := s.ReplicaStatus(ctx)
 	if err != nil {
-		return facts{}, err
+		return topology.Facts{}, err
 	}
 	received, err1 := gtid.Parse(r["Retrieved_Gtid_Set"])
-	if f.source = newSource(r, received, r["Auto_Position"] == "1"); f.source.ioErrno == errSourceBinlogGone {
-		f.source.ioErrno = sqlconn.CodeBinlogGone
+	if f.Source = newSource(r, received, r["Auto_Position"] == "1"); f.Source.IOErrno == errSourceBinlogGone {
+		f.Source.IOErrno = sqlconn.CodeBinlogGone
 	}
-	if strings.HasPrefix(f.source.sqlError, "Coordinator stopped") { // which says only that a worker has failed
+	if strings.HasPrefix(f.Source.SQLError, "Coordinator stopped") { // which says only that a worker has failed
 		worker, _ := s.One(ctx, "SELECT MAX(last_error_message) text FROM performance_schema.replication_applier_status_by_worker")
-		f.source.sqlError = cmp.Or(worker["text"], f.source.sqlError)
+		f.Source.SQLError = cmp.Or(worker["text"], f.Source.SQLError)
 	}
 	const query = `SELECT @@global.server_id id, @@server_uuid uuid, @@read_only closed, @@super_read_only sealed, @@gtid_mode mode,
 		@@global.gtid_owned owned, @@global.gtid_purged purged, @@ssl_cert tls,
@@ -42,22 +43,23 @@ func (mySQL) readFacts(ctx context.Context, s *session.Session) (f facts, err er
 		v, err = s.One(ctx, query, session.CloningMark)
 	}
 	if err != nil {
-		return facts{}, err
+		return topology.Facts{}, err
 	}
 	// A commit moves from gtid_owned to gtid_executed, so this order misses none.
 	executed, err2 := s.ExecutedGTIDs(ctx)
 	purged, err3 := gtid.Parse(v["purged"])
-	if err := errors.Join(err1, err2, err3, f.readSemiSync(ctx, s, v)); err != nil {
-		return facts{}, err
+	if err := errors.Join(err1, err2, err3, readSemiSync(ctx, s, v, &f)); err != nil {
+		return topology.Facts{}, err
 	}
-	f.id, f.uuid, f.writable, f.cloning = uint32(v.Uint("id")), v["uuid"], v["closed"] == "0", v["cloning"] == "1"
-	f.ajar, f.anonymous, f.encrypts, f.purged = !f.writable && v["sealed"] == "0", v["mode"] != "ON", v["tls"] != "", purged
-	if !f.cloning {
-		if f.record, err = readRecord(ctx, s); err != nil {
-			return facts{}, err
+	f.ID, f.UUID, f.Writable, f.Cloning = uint32(v.Uint("id")), v["uuid"], v["closed"] == "0", v["cloning"] == "1"
+	f.SuperWritable, f.Anonymous, f.HasTLS, f.Purged = !f.Writable && v["sealed"] == "0", v["mode"] != "ON", v["tls"] != "", purged
+	if !f.Cloning {
+		if f.Record, err = readRecord(ctx, s); err != nil {
+			return topology.Facts{}, err
 		}
 	}
-	return f, f.setPosition(executed, v["owned"])
+	err = setPosition(&f, executed, v["owned"])
+	return f, err
 }
 
 var ownerPattern = lazy.Compile(`#\d+`)
@@ -66,13 +68,13 @@ var ownerPattern = lazy.Compile(`#\d+`)
 //
 // A commit that waits for a replica is in the binary log, and a restart completes it, but MySQL lists it only as owned. A
 // replica's own transactions are legitimate only if its primary had them when it was promoted.
-func (f *facts) setPosition(executed gtid.List, owned string) error {
-	if f.anonymous || f.source.host != "" {
+func setPosition(f *topology.Facts, executed gtid.List, owned string) error {
+	if f.Anonymous || f.Source.Host != "" {
 		owned = ""
 	}
 	pending, err := gtid.Parse(ownerPattern.ReplaceAllString(owned, ""))
-	f.history = gtid.Farthest(executed, f.written(pending))
-	f.applied, f.slavePos = f.history, f.record.fork.Lacks(f.written(f.history)).Lacks(f.history)
+	f.History = gtid.Farthest(executed, f.Written(pending))
+	f.Applied, f.SlavePos = f.History, f.Record.Fork.Lacks(f.Written(f.History)).Lacks(f.History)
 	return err
 }
 
@@ -98,7 +100,7 @@ func (mySQL) changeSource(ctx context.Context, c *Cluster, s, primary *server) e
 	return s.Do(ctx, "replicate from "+primary.Name, `CHANGE REPLICATION SOURCE TO source_host=?, source_port=?, source_user=?, source_password=?,
 		source_auto_position=1, source_connect_retry=1, source_retry_count=0, source_heartbeat_period=1, source_ssl=?;
 		START REPLICA IO_THREAD`,
-		primary.Address.String(), c.config.AdminPort, replicaAccount, c.secret.password(replicaAccount), primary.encrypts)
+		primary.Address.String(), c.config.AdminPort, replicaAccount, c.secret.password(replicaAccount), primary.HasTLS)
 }
 
 // withdrawn is true on a replica that is no witness, although it has semi-sync on. Turning semi-sync off would make its IO thread

@@ -125,11 +125,11 @@ func (m mySQL) setHistory(ctx context.Context, s *server, _, position gtid.List)
 }
 
 func (m mySQL) findUpkeep(ctx context.Context, s, p *server, mark logMark) *upkeep {
-	own := s.slavePos.Lacks(s.history)
+	own := s.SlavePos.Lacks(s.History)
 	if p != nil {
 		own = s.own(s.shared(p))
 	}
-	harmless := len(own) > 0 && s.source.host != ""
+	harmless := len(own) > 0 && s.Source.Host != ""
 	if !harmless || m.scan(ctx, s, own, mark, func(_ int, event sqlconn.Row) {
 		harmless = harmless && (!changesData(event) && event["Event_type"] != "Table_map" || event["Event_type"] == "Query" && upkeepPattern.MatchString(event["Info"]))
 	}) == nil || !harmless {
@@ -139,13 +139,13 @@ func (m mySQL) findUpkeep(ctx context.Context, s, p *server, mark logMark) *upke
 }
 
 func (m mySQL) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
-	ctx, resume := context.WithoutCancel(ctx), s.source.applying
+	ctx, resume := context.WithoutCancel(ctx), s.Source.Applying
 	if err := s.Do(ctx, "stop applying", "STOP REPLICA SQL_THREAD"); err != nil {
 		return err
 	}
 	err := s.look(ctx)
 	// Later transactions of its own would be left without the binary log that shows them.
-	if err == nil && s.slavePos.Lacks(s.history).String() == u.last.String() {
+	if err == nil && s.SlavePos.Lacks(s.History).String() == u.last.String() {
 		err = m.forget(ctx, s, u.last)
 	}
 	if resume && err == nil {

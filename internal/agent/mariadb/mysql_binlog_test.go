@@ -44,9 +44,9 @@ func TestMySQLFindsItsOwnTransactions(t *testing.T) {
 			ctx, s, l := t.Context(), newSite(t, config, "db3 of 3"), healthyMySQL(t)
 			s.mocks[2].logMySQL(c.logs)
 			s.survey(ctx)
-			s.self.facts = l[2].facts
-			must.NoError(t, s.self.setPosition(set(t, "A:1-100,B:1-10,C:1-2"), ""))
-			found, err := mySQL{}.findTail(ctx, s.self, l[0].history)
+			s.self.Facts = l[2].Facts
+			must.NoError(t, setPosition(&s.self.Facts, set(t, "A:1-100,B:1-10,C:1-2"), ""))
+			found, err := mySQL{}.findTail(ctx, s.self, l[0].History)
 			must.NoError(t, err)
 			for _, u := range []*upkeep{
 				mySQL{}.findUpkeep(ctx, s.self, l[0], logMark{}), mySQL{}.findUpkeep(ctx, s.self, nil, logMark{file: "0", offset: firstEvent + 5}),

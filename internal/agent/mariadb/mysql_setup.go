@@ -139,7 +139,7 @@ func (m mySQL) createAccounts(ctx context.Context, c *Cluster) error {
 
 // awaitsGTIDs reports whether s is a MySQL replica without GTIDs. It has stopped receiving since init turned them on at its
 // source.
-func (s *server) awaitsGTIDs() bool { return s.anonymous && s.source.host != "" && !s.usable() }
+func (s *server) awaitsGTIDs() bool { return s.Anonymous && s.Source.Host != "" && !s.Usable() }
 
 // acceptGTIDs lets the local replica, which has no GTIDs, go on by file and position until it has the record of the primary
 // p. It has then applied all transactions without a GTID, and can restart with gtid_mode=ON.
@@ -152,14 +152,14 @@ func (c *Cluster) acceptGTIDs(ctx context.Context, p *server) error {
 	connected := time.Now()
 	err := session.Poll(ctx, session.Forever, func() (bool, error) {
 		switch err := s.look(ctx); {
-		case err != nil || s.record.epoch == p.record.epoch:
+		case err != nil || s.Record.Epoch == p.Record.Epoch:
 			return true, err
-		case !s.source.applying:
+		case !s.Source.Applying:
 			return false, s.applyError()
-		case s.source.io == "Yes":
+		case s.Source.IO == "Yes":
 			connected = time.Now()
-		case s.source.io == "No" || time.Since(connected) > connectLimit:
-			return false, fmt.Errorf("%s can't replicate from %s: %q", s.Name, s.source.host, s.source.ioError)
+		case s.Source.IO == "No" || time.Since(connected) > connectLimit:
+			return false, fmt.Errorf("%s can't replicate from %s: %q", s.Name, s.Source.Host, s.Source.IOError)
 		}
 		return false, nil
 	})

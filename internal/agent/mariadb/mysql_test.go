@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/net/gtid"
@@ -27,8 +29,8 @@ func set(t *testing.T, text string) gtid.List {
 func healthyMySQL(t *testing.T) servers {
 	l := healthy(3)
 	for i, s := range l {
-		s.uuid, s.record.fork = uuids.Replace("ABC"[i:i+1]), set(t, "B:1-10")
-		wantError(t, s.setPosition(set(t, "A:1-100,B:1-10"), ""), "<nil>")
+		s.UUID, s.Record.Fork = uuids.Replace("ABC"[i:i+1]), set(t, "B:1-10")
+		wantError(t, setPosition(&s.Facts, set(t, "A:1-100,B:1-10"), ""), "<nil>")
 	}
 	return l
 }
@@ -48,8 +50,8 @@ func TestMySQLPositions(t *testing.T) {
 		{"commits that wait for a replica", 0, "A:1-100,B:1-10", "A:101#12:102#9", false, "A:101-102"},
 	} {
 		s := healthyMySQL(t)[c.server]
-		wantError(t, s.setPosition(set(t, c.executed), uuids.Replace(c.owned)), "<nil>")
-		if got, want := fmt.Sprint(s.errant(), s.own(set(t, "A:1-100,B:1-10"))), fmt.Sprint(c.errant, set(t, c.own)); got != want {
+		wantError(t, setPosition(&s.Facts, set(t, c.executed), uuids.Replace(c.owned)), "<nil>")
+		if got, want := fmt.Sprint(s.Errant(), s.own(set(t, "A:1-100,B:1-10"))), fmt.Sprint(c.errant, set(t, c.own)); got != want {
 			t.Errorf("%s: got %s, want %s", c.name, got, want)
 		}
 	}
@@ -58,9 +60,9 @@ func TestMySQLPositions(t *testing.T) {
 func TestMySQLGapIsALoss(t *testing.T) {
 	l := healthyMySQL(t)
 	l[0].die()
-	wantError(t, l[1].setPosition(set(t, "A:1-49:51-100,B:1-10"), ""), "<nil>")
+	wantError(t, setPosition(&l[1].Facts, set(t, "A:1-49:51-100,B:1-10"), ""), "<nil>")
 	want := uuids.Replace("[{db3 []} {db2 [db2 lacks 1 transaction that db3 has, up to A:50]}]")
-	if got := fmt.Sprint(l.candidates()); got != want {
+	if got := fmt.Sprint(decide.Candidates(l.states())); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -76,8 +78,8 @@ func TestReplicaThatMissesRows(t *testing.T) {
 	} {
 		l := healthyMySQL(t)[:2]
 		p, r := l[0], l[1]
-		p.writable, p.semiSync, p.purged, r.acking = true, true, set(t, c.purged), true
-		r.source = newSource(sqlconn.Row{"Master_Host": "192.0.2.1", "Slave_IO_Running": "Yes", "Slave_SQL_Running": "Yes", c.filter: "shop"}, nil, true)
+		p.Writable, p.SemiSync, p.Purged, r.Acking = true, true, set(t, c.purged), true
+		r.Source = newSource(sqlconn.Row{"Master_Host": "192.0.2.1", "Slave_IO_Running": "Yes", "Slave_SQL_Running": "Yes", c.filter: "shop"}, nil, true)
 		status, kinds := (&Cluster{servers: l, self: p}).describe(true), []string{}
 		for _, problem := range status.Problems {
 			kinds = append(kinds, problem.Kind)
@@ -86,7 +88,7 @@ func TestReplicaThatMissesRows(t *testing.T) {
 		if got := fmt.Sprint(status.Writes, " ", kinds, " ", err); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
-		if p.die(); c.filter != "" && len(l.risks(r)) == 0 {
+		if p.die(); c.filter != "" && len(decide.Candidates(l.states())[0].Risks) == 0 {
 			t.Errorf("%s: a failover sees no risk", c.name)
 		}
 	}
@@ -95,9 +97,9 @@ func TestReplicaThatMissesRows(t *testing.T) {
 func TestTransactionUnderAnotherUUID(t *testing.T) {
 	l := healthyMySQL(t)[:2]
 	p, r := l[0], l[1]
-	p.writable, p.semiSync, r.acking = true, true, true
-	r.source = newSource(sqlconn.Row{"Master_Host": "192.0.2.1", "Slave_IO_Running": "Yes", "Slave_SQL_Running": "Yes"}, nil, true)
-	wantError(t, r.setPosition(set(t, "A:1-100,B:1-10,C:1"), ""), "<nil>")
+	p.Writable, p.SemiSync, r.Acking = true, true, true
+	r.Source = newSource(sqlconn.Row{"Master_Host": "192.0.2.1", "Slave_IO_Running": "Yes", "Slave_SQL_Running": "Yes"}, nil, true)
+	wantError(t, setPosition(&r.Facts, set(t, "A:1-100,B:1-10,C:1"), ""), "<nil>")
 	if got := (&Cluster{servers: l, self: p}).describe(true).Problems; len(got) != 1 || got[0].Kind != "DIVERGED" {
 		t.Errorf("got %v, want DIVERGED", got)
 	}
@@ -150,18 +152,18 @@ func TestFailoverAndAThirdUUID(t *testing.T) {
 		{"the note is of an earlier primary", "", "", 4, legitimate},
 	} {
 		l := healthyMySQL(t)
-		must.NoError(t, l[0].setPosition(set(t, "A:1-90,B:1-10"+c.noted), ""))
-		must.NoError(t, l[1].setPosition(set(t, "A:1-100,B:1-10,D:1"), ""))
-		l[0].record.epoch, l[1].source.received = c.epoch, set(t, c.received)
+		must.NoError(t, setPosition(&l[0].Facts, set(t, "A:1-90,B:1-10"+c.noted), ""))
+		must.NoError(t, setPosition(&l[1].Facts, set(t, "A:1-100,B:1-10,D:1"), ""))
+		l[0].Record.Epoch, l[1].Source.Received = c.epoch, set(t, c.received)
 		due := l[0].originsDue()
 		for _, s := range l {
-			s.record.notes = notes{originsNote: encode(l[0].origins())}
+			s.Record.Notes = topology.Notes{topology.OriginsNote: topology.EncodeNote(l[0].origins())}
 		}
-		if must.NoError(t, l[0].setPosition(set(t, "A:1-100,B:1-10"+c.noted), "")); !due || l[0].originsDue() {
+		if must.NoError(t, setPosition(&l[0].Facts, set(t, "A:1-100,B:1-10"+c.noted), "")); !due || l[0].originsDue() {
 			t.Errorf("%s: the note must be due once", c.name)
 		}
 		l[0].die()
-		if got := fmt.Sprint(l.candidates(), l.finalRecord() == &l[1].record); got != uuids.Replace(c.want) {
+		if got := fmt.Sprint(decide.Candidates(l.states()), decide.FinalRecord(l.states()) == &l[1].Record); got != uuids.Replace(c.want) {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
 func TestSkipsSlaveStart(t *testing.T) {
@@ -51,7 +53,7 @@ func TestReadLoginNamesTheCause(t *testing.T) {
 }
 
 func TestTLSIsVerifiedOnlyIfBothCan(t *testing.T) {
-	old, current := &server{}, &server{facts: facts{verified: true}}
+	old, current := &server{}, &server{State: topology.State{Facts: topology.Facts{VerifiableTLS: true}}}
 	if got := [3]bool{current.verifies(current), current.verifies(old), old.verifies(current)}; got != [3]bool{true} {
 		t.Errorf("got %v, want only the first", got)
 	}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/net/control"
@@ -118,12 +119,12 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 			return
 		}
 		c.survey(ctx)
-		if now := c.servers.latest().heartbeat; now != beat {
+		if now := c.servers.latest().Heartbeat; now != beat {
 			beat, beatAt = now, time.Now()
 		}
 		c.inspect(ctx)
 		c.tryLogins(ctx)
-		status := c.describe(time.Since(beatAt) < heartbeatLimit)
+		status := c.describe(time.Since(beatAt) < topology.HeartbeatLimit)
 		c.borrowQuorum(auto.session.Load())
 		c.explainFailover(ctx, &status, *auto.failure.Load(), func(*quorum) store.State { return *auto.state.Load() })
 		c.inspectSelf(ctx)

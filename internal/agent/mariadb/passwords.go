@@ -66,7 +66,7 @@ const relayLimit = 500 * time.Millisecond
 func (mariaDB) setSourcePassword(ctx context.Context, c *Cluster, s *server, password string) error {
 	err := s.look(ctx)
 	if err == nil {
-		err = c.apply(ctx, s, s.reach(), relayLimit)
+		err = c.apply(ctx, s, s.Received(), relayLimit)
 	}
 	if err == nil {
 		err = s.Do(ctx, "change replication's password", "STOP SLAVE; CHANGE MASTER TO master_password=?; START SLAVE", password)

@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/store"
@@ -37,7 +38,7 @@ type pilot struct {
 	quorum   *quorum
 	lease    lease
 	monitors []*monitor
-	watch    stopwatch
+	watch    decide.Stopwatch
 	retry    retry
 }
 
@@ -105,7 +106,7 @@ func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
 		case <-sleep.Tick(decideEvery):
 		case <-wake:
 		}
-		if p.watch.still >= aloneAfter && session.CheckAddress() != nil { // a primary at another address must let its lease run out
+		if p.watch.SinceCommit >= decide.AloneAfter && session.CheckAddress() != nil { // a primary at another address must let its lease run out
 			return
 		}
 		p.step(ctx, slices.Index(c.servers, c.self))
@@ -134,27 +135,27 @@ func (p *pilot) step(ctx context.Context, self int) {
 	for _, m := range p.monitors {
 		l = append(l, m.sample())
 	}
-	if slices.ContainsFunc(l, func(s *server) bool { return errors.Is(s.err, errNotAsked) }) {
+	if slices.ContainsFunc(l, func(s *server) bool { return errors.Is(s.Err, errNotAsked) }) {
 		return
 	}
 	state := *p.state.Load()
 	v := p.quorum.view(&p.config, l, l[self], state)
-	p.watch.update(time.Now(), l)
-	v.still, v.closed = p.watch.still, p.watch.closed
+	p.watch.Update(time.Now(), v.Servers)
+	v.SinceCommit, v.SinceWritable = p.watch.SinceCommit, p.watch.SinceWritable
 	switch {
-	case !v.deservesLease():
+	case !v.DeservesLease():
 		p.lease.giveBack(ctx, state)
-	case !v.away && !p.lease.holds(state) && (v.holder == "" || v.holder == v.self.Name):
+	case !v.StoreDown && !p.lease.holds(state) && (v.LeaseHolder == "" || v.LeaseHolder == v.Self.Name):
 		_ = p.lease.take(ctx) // the next step tries again
 	}
-	due, _ := v.decide()
-	if due == doNothing {
-		if v.servers.writer() != nil && v.still < aloneAfter {
+	due, _ := v.Decide()
+	if due == decide.Nothing {
+		if v.Servers.Writer() != nil && v.SinceCommit < decide.AloneAfter {
 			p.failure.Store(new(string))
 		}
 		return
 	}
-	if !p.retry.allows(time.Now(), due, l.latest().epoch) {
+	if !p.retry.allows(time.Now(), due, l.latest().Epoch) {
 		return
 	}
 	err := p.act(ctx, due, v)
@@ -168,6 +169,6 @@ func (p *pilot) step(ctx context.Context, self int) {
 		failure = fmt.Sprintf("can't %s: %s", due, oneLine(err))
 	}
 	if last := p.failure.Swap(&failure); *last != failure && err != nil {
-		p.emit(daemon.Event{State: "FAILED", Subject: v.self.Name, Level: slog.LevelWarn, Message: v.self.Name + " " + failure})
+		p.emit(daemon.Event{State: "FAILED", Subject: v.Self.Name, Level: slog.LevelWarn, Message: v.Self.Name + " " + failure})
 	}
 }

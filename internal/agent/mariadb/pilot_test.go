@@ -6,8 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/daemon"
 )
@@ -21,7 +20,7 @@ func steer(period time.Duration) func(context.Context, *site) (any, error) {
 		defer stop()
 		p.steer(running, s.quorum.session)
 		v := s.quorum.view(&s.config, s.servers, s.self, s.quorum.list(ctx))
-		return fmt.Sprint(events, when(v.holder != "", " lease "+v.holder), when(v.recent > 0, " counted"), when(*p.failure.Load() != "", " failing")), nil
+		return fmt.Sprint(events, when(v.LeaseHolder != "", " lease "+v.LeaseHolder), when(v.RecentFailovers > 0, " counted"), when(*p.failure.Load() != "", " failing")), nil
 	}
 }
 
@@ -72,12 +71,12 @@ func TestTermBeginsOnlyIfStillDue(t *testing.T) {
 
 func TestPilotLeavesAWorkingReplicaAlone(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
-		return nil, newPilot(s.Cluster, func(daemon.Event) {}).act(ctx, doRejoin, &view{self: s.self})
+		return nil, newPilot(s.Cluster, func(daemon.Event) {}).act(ctx, decide.Rejoin, &decide.View{Self: &s.self.State})
 	}, []scenario{{"db2 of 2", "", "error: not needed", ""}})
 }
 
 func TestOnlyAFailedRejoinBacksOff(t *testing.T) {
-	for a, want := range map[action]time.Duration{doFailover: time.Second, doRejoin: 4 * time.Second} {
+	for a, want := range map[decide.Action]time.Duration{decide.FailOver: time.Second, decide.Rejoin: 4 * time.Second} {
 		r, now := retry{action: a}, time.Now()
 		for range 3 {
 			r.note(now, session.ErrTooSlow)
@@ -88,16 +87,16 @@ func TestOnlyAFailedRejoinBacksOff(t *testing.T) {
 	}
 }
 
-func TestReturningPrimaryGetsItsWholeTime(t *testing.T) {
-	var w stopwatch
-	var got []time.Duration
-	for i, change := range []func(*view){func(*view) {}, restarts, restarts, primaryDies, restarts} {
-		v := ready(2, 1)
-		change(v)
-		w.update(time.Unix(0, int64(i)), v.servers)
-		got = append(got, w.closed)
+func TestRejoinGivesUpBeforeItFillsTheDisk(t *testing.T) {
+	var r retry
+	attempts, now := 0, time.Now()
+	for ; attempts < 100 && r.allows(now, decide.Rejoin, 6); now = now.Add(2 * time.Hour) {
+		attempts++
+		if r.note(now, rescuedError{session.ErrTooSlow}); r.allows(now, decide.Rejoin, 6) {
+			t.Fatal("no pause after a failure")
+		}
 	}
-	if diff := cmp.Diff([]time.Duration{0, 1, 2, 0, 1}, got); diff != "" {
-		t.Errorf("read-only for (-want +got):\n%s", diff)
+	if attempts != mostRescues || !r.allows(now, decide.Rejoin, 7) {
+		t.Errorf("%d attempts, want %d and more with the next primary", attempts, mostRescues)
 	}
 }

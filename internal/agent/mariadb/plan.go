@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/flavor"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
@@ -46,14 +47,14 @@ func (c *Cluster) plan(ctx context.Context, o InitOptions, founding bool) (Plan,
 	if err != nil {
 		return Plan{}, err
 	}
-	empty := len(databases) == 0 || s.cloning
+	empty := len(databases) == 0 || s.Cloning
 	p, skipNames := Plan{Server: s.Name, Primary: s.Name}, empty
 	// A member of a cluster has its secret, and a replica also has a source. A restored data directory has only the record.
-	p.restored = founding && s.record.epoch > 0 && s.source.host == ""
+	p.restored = founding && s.Record.Epoch > 0 && s.Source.Host == ""
 	if o.Primary || c.servers.primary() == s {
 		err = c.checkFirst(ctx, p.restored)
 	} else {
-		p.Primary, p.Clone = c.servers.latest().name, empty || o.Clone
+		p.Primary, p.Clone = c.servers.latest().Name, empty || o.Clone
 		skipNames, err = c.checkReplica(ctx, p.Clone)
 	}
 	if err != nil {
@@ -61,10 +62,10 @@ func (c *Cluster) plan(ctx context.Context, o InitOptions, founding bool) (Plan,
 	}
 	p.settings = c.settings(now, skipNames || now["skip_name_resolve"] == "ON")
 	for _, other := range c.servers.usable().without(s) {
-		if fmt.Sprint(other.id) == p.settings[0].value {
-			return Plan{}, fmt.Errorf("%s has server_id %d too: give this server another one", other.Name, other.id)
+		if fmt.Sprint(other.ID) == p.settings[0].value {
+			return Plan{}, fmt.Errorf("%s has server_id %d too: give this server another one", other.Name, other.ID)
 		}
-		if s.uuid != "" && other.uuid == s.uuid {
+		if s.UUID != "" && other.UUID == s.UUID {
 			return Plan{}, fmt.Errorf("%s has the same server_uuid: delete %sauto.cnf here, and restart MySQL", other.Name, now["datadir"])
 		}
 	}
@@ -73,22 +74,22 @@ func (c *Cluster) plan(ctx context.Context, o InitOptions, founding bool) (Plan,
 		p.Changes = append(p.Changes, Change{socketUnit, "enabled", "disabled"})
 	}
 	if len(p.Changes) > 0 && c.servers.writer() == s && !p.restored {
-		if err := c.servers.mayReopen(s); err != nil {
+		if err := decide.MayReopen(c.servers.states(), &s.State); err != nil {
 			return Plan{}, fmt.Errorf("%s needs a restart for %s, and would stay read-only: %w", s.Name, p.Changes[0].Name, err)
 		}
 	}
 	if p.Warnings, err = s.warnings(ctx); err != nil {
 		return Plan{}, err
 	}
-	twoWay := p.Primary == p.Server && s.source.host != ""
+	twoWay := p.Primary == p.Server && s.Source.Host != ""
 	if twoWay {
-		p.Warnings = append(p.Warnings, fmt.Sprintf("After init, writes on %s no longer reach %s. Send none there, and run init there next.", s.source.host, s.Name))
+		p.Warnings = append(p.Warnings, fmt.Sprintf("After init, writes on %s no longer reach %s. Send none there, and run init there next.", s.Source.Host, s.Name))
 	}
 	if skipped := now[s.Spell("slave_skip_errors")]; skipped != "OFF" && p.Primary != p.Server && !p.Clone {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("With %s=%s, the data of %s may differ from the primary's; --clone replaces it.",
 			strings.ReplaceAll(s.Spell("slave_skip_errors"), "_", "-"), skipped, s.Name))
 	}
-	if s.anonymous && p.Primary == p.Server && !empty {
+	if s.Anonymous && p.Primary == p.Server && !empty {
 		p.Warnings = append(p.Warnings, "Init turns GTIDs on. Replicas without them stop receiving until you run init there.")
 	}
 	if s.awaitsGTIDs() && p.Primary != p.Server && !p.Clone {
@@ -96,7 +97,7 @@ func (c *Cluster) plan(ctx context.Context, o InitOptions, founding bool) (Plan,
 	}
 	if p.restored {
 		p.Warnings = append(p.Warnings, fmt.Sprintf("This data is from a cluster whose primary was %s. Init begins a new cluster with it, "+
-			"so make sure that the old one is gone.", s.record.name))
+			"so make sure that the old one is gone.", s.Record.Name))
 	}
 	p.needsConsent = !empty && (len(p.Changes) > 0 || p.Clone || twoWay) || p.restored
 	p.Notes = c.notes(&p)
@@ -141,16 +142,16 @@ func (c *Cluster) checkVariables(now sqlconn.Row) error {
 
 // checkFirst returns an error if making the local server the primary would create a second primary.
 func (c *Cluster) checkFirst(ctx context.Context, restored bool) error {
-	if last := c.servers.latest(); last.epoch > 0 && c.servers.primary() != c.self && !restored {
-		return fmt.Errorf("%s is the primary already: run init without --primary", last.name)
+	if last := c.servers.latest(); last.Epoch > 0 && c.servers.primary() != c.self && !restored {
+		return fmt.Errorf("%s is the primary already: run init without --primary", last.Name)
 	}
-	if c.self.source.host != "" {
+	if c.self.Source.Host != "" {
 		if err := c.self.checkTwoWay(ctx); err != nil {
 			return err
 		}
 	}
 	for _, s := range c.servers {
-		if sqlconn.IsDenied(s.err) {
+		if sqlconn.IsDenied(s.Err) {
 			return fmt.Errorf("%s is set up with another secret: copy %s from there, and run init without --primary", s.Name, c.config.SecretFile)
 		}
 	}
@@ -165,8 +166,8 @@ func (c *Cluster) checkReplica(ctx context.Context, willClone bool) (skipNames b
 	if err != nil {
 		return false, err
 	}
-	_, notAddress := netip.ParseAddr(s.source.host)
-	if !willClone && !s.usable() && (!s.awaitsGTIDs() || notAddress == nil && !s.follows(p)) {
+	_, notAddress := netip.ParseAddr(s.Source.Host)
+	if !willClone && !s.Usable() && (!s.awaitsGTIDs() || notAddress == nil && !s.Follows(p.Address)) {
 		return false, fmt.Errorf("%s has databases, and is not an up-to-date replica of %s: let it catch up, or replace them with --clone", s.Name, p.Name)
 	}
 	if own := s.own(s.shared(p)); !willClone && len(own) > 0 && s.onlyUpkeep(ctx, p) == nil {

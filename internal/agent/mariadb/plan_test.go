@@ -11,7 +11,7 @@ import (
 func planInit(o InitOptions, withoutGTIDs bool) func(context.Context, *site) (any, error) {
 	return func(ctx context.Context, s *site) (any, error) {
 		s.survey(ctx)
-		s.self.anonymous = withoutGTIDs
+		s.self.Anonymous = withoutGTIDs
 		p, err := s.plan(ctx, o, o.Primary)
 		words := []string{p.Primary + " leads" + when(p.Clone, ", clone") + when(len(p.Changes) > 0, ", restart") + when(p.needsConsent, ", consent")}
 		for _, text := range slices.Concat(p.Warnings, p.Notes) {

@@ -43,9 +43,11 @@ func (c *Cluster) Preflight(ctx context.Context, to string) (*Preflight, error) 
 	if r["free"] != "1" {
 		return nil, errors.New("a restore is writing to the primary: wait until it ends")
 	}
-	replicas := c.servers.usable().without(next).where(func(s *server) bool { return s == old || s.follows(old) && !s.errant() && !s.stranded() && !s.writable })
+	replicas := c.servers.usable().without(next).where(func(s *server) bool {
+		return s == old || s.Follows(old.Address) && !s.Errant() && !s.Stranded() && !s.Writable
+	})
 	return &Preflight{
-		Behind: next.applied.Behind(old.applied), Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names(),
+		Behind: next.Applied.Behind(old.Applied), Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names(),
 		Longest: r.Uint("longest"),
 	}, nil
 }

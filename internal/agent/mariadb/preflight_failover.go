@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
 )
@@ -21,32 +23,32 @@ func (c *Cluster) PreflightFailover(ctx context.Context, to string) (*wire.Failo
 		return nil, err
 	}
 	if p := c.servers.writer(); p != nil {
-		before := p.record.heartbeat
-		if session.Poll(ctx, commitLimit, func() (bool, error) { err := p.look(ctx); return p.record.heartbeat != before, err }) == nil {
+		before := p.Record.Heartbeat
+		if session.Poll(ctx, commitLimit, func() (bool, error) { err := p.look(ctx); return p.Record.Heartbeat != before, err }) == nil {
 			return nil, fmt.Errorf("the primary %s works: move it with a switchover", p.Name)
 		}
-		p.drop(errCantCommit)
+		p.drop(decide.ErrCantCommit)
 	}
 	next, _, err := c.elect(ctx, Operator{To: to})
 	if err != nil {
 		return nil, err
 	}
-	if r := c.servers.finalRecord(); r != nil && c.servers.needsVote(next, r) {
+	if r := decide.FinalRecord(c.servers.states()); r != nil && decide.NeedsVote(c.servers.states(), &next.State, r) {
 		if err := c.wouldConsent(ctx, r); err != nil {
-			return nil, &LossError{Candidate{next.Name, []string{mayBeAlone(r.name, err)}}}
+			return nil, &LossError{decide.Candidate{Name: next.Name, Risks: []string{decide.AloneRisk(r.Name, err)}}}
 		}
 	}
 	newest := next
 	next = cmp.Or(c.standIn(next), next)
-	replicas := c.servers.usable().without(next).where(func(s *server) bool { return !s.broken() && len(s.own(newest.holds())) == 0 })
+	replicas := c.servers.usable().without(next).where(func(s *server) bool { return !s.Broken() && len(s.own(newest.FullHistory())) == 0 })
 	return &wire.FailoverPreflight{
-		From: c.servers.latest().name, To: next.Name, Behind: next.applied.Behind(newest.reach()),
+		From: c.servers.latest().Name, To: next.Name, Behind: next.Applied.Behind(newest.Received()),
 		Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names(),
 	}, nil
 }
 
 // wouldConsent returns an error if the store shows that the arbiters won't vote to replace the primary of r.
-func (c *Cluster) wouldConsent(ctx context.Context, r *record) error {
+func (c *Cluster) wouldConsent(ctx context.Context, r *topology.Record) error {
 	q, err := c.needQuorum()
 	if err != nil {
 		return err
@@ -55,6 +57,6 @@ func (c *Cluster) wouldConsent(ctx context.Context, r *record) error {
 	if s.Err != nil {
 		return s.Err
 	}
-	term, _, _ := r.term()
+	term, _, _ := r.Term()
 	return q.Tally(s).Allows(arbiter.Motion{Term: term, Outcome: arbiter.Replace})
 }

@@ -6,17 +6,19 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
 // open makes s writable as the primary. It turns semi-sync on if mode says that commits wait for a replica (notAlone), and
 // off otherwise.
-func (s *server) open(ctx context.Context, mode aloneMode) error {
+func (s *server) open(ctx context.Context, mode topology.AloneMode) error {
 	statement := s.Spell("SET GLOBAL rpl_semi_sync_slave_enabled=0, GLOBAL rpl_semi_sync_master_enabled=?, GLOBAL read_only=0")
-	if s.writable {
-		return s.Do(ctx, "allow writes", statement, mode == notAlone)
+	if s.Writable {
+		return s.Do(ctx, "allow writes", statement, mode == topology.NotAlone)
 	}
-	return s.allowWrites(ctx, statement, mode == notAlone)
+	return s.allowWrites(ctx, statement, mode == topology.NotAlone)
 }
 
 // allowWrites runs a statement that turns read_only off, and starts the site's events. The scheduler starts in the same
@@ -54,38 +56,7 @@ func (c *Cluster) protect(ctx context.Context, s *server) error {
 	if err := s.control(ctx, "turn semi-sync on", "SET GLOBAL rpl_semi_sync_master_enabled=1"); err != nil {
 		return err
 	}
-	return c.aside(ctx, s, func(s *server) error { return s.markAlone(ctx, notAlone) })
-}
-
-// witnesses returns the replicas that acknowledge the commits of primary.
-func (l servers) witnesses(primary *server) servers {
-	return l.where(func(s *server) bool {
-		return s.follows(primary) && s.witness && s.acking && s.source.io == "Yes" && !s.stranded()
-	})
-}
-
-// superseded returns an error if another server shows that the given primary may have been replaced, or may lack commits. It
-// ignores unreachable servers.
-func (l servers) superseded(primary *server) error {
-	for _, s := range l.usable().without(primary) {
-		switch {
-		case s.record.epoch < primary.record.epoch && !s.follows(primary): // it has yet to rejoin
-		case !s.follows(primary):
-			return fmt.Errorf("%s no longer replicates from it", s.Name)
-		case !primary.writable && len(primary.history.Lacks(s.reach())) > 0:
-			return fmt.Errorf("%s has transactions that it lacks, up to %s", s.Name, s.reach())
-		}
-	}
-	return nil
-}
-
-// mayReopen returns nil if a restarted primary may become writable again, or else the reason why it must stay
-// read-only.
-func (l servers) mayReopen(primary *server) error {
-	if silent := l.silent(); len(silent) > 0 {
-		return fmt.Errorf("%s can't be reached and may have replaced it", silent)
-	}
-	return l.superseded(primary)
+	return c.aside(ctx, s, func(s *server) error { return s.markAlone(ctx, topology.NotAlone) })
 }
 
 var errNoWriter = errors.New("no primary is taking writes: see drover mariadb status")
@@ -101,14 +72,14 @@ func (c *Cluster) Alone(ctx context.Context, force bool) (string, error) {
 	if p == nil {
 		return "", errNoWriter
 	}
-	if err := c.servers.superseded(p); err != nil {
+	if err := decide.Superseded(c.servers.states(), &p.State); err != nil {
 		return "", fmt.Errorf("%s can't go on alone: %w; see drover mariadb status", p.Name, err)
 	}
 	if len(c.servers.silent()) > 0 && c.outdated(ctx, p) { // the operator may not know of an automatic failover
 		return "", fmt.Errorf("%s can't go on alone: %s", p.Name, outdatedCure)
 	}
 	if l := c.servers.refusing(); len(l) > 0 && !force {
-		return "", c.unseen(l[0], l[0].err)
+		return "", c.unseen(l[0], l[0].Err)
 	}
 	if silent := c.servers.silent(); len(silent) > 0 && !force {
 		return "", fmt.Errorf("can't reach %s: make sure that %s is down there and was not promoted, then add --force", silent, c.Flavor())
@@ -116,12 +87,12 @@ func (c *Cluster) Alone(ctx context.Context, force bool) (string, error) {
 	if err := c.servers.strandAhead(ctx, p); err != nil {
 		return "", err
 	}
-	if _, _, auto := p.record.term(); auto && len(c.servers.silent()) > 0 { // or a replica that is only cut off could take over
+	if _, _, auto := p.Record.Term(); auto && len(c.servers.silent()) > 0 { // or a replica that is only cut off could take over
 		if err := c.recordAlone(ctx, p); err != nil {
 			c.notify("The cluster has not agreed (%v). If a replica is only cut off, it may take over and lose commits.", err)
 		}
 	}
-	before, witnesses := p.facts, c.servers.witnesses(p)
+	before, witnesses := p.Facts, c.servers.witnesses(p)
 	if err := c.goAlone(ctx, p, len(witnesses) > 0); err != nil {
 		undoAlone(ctx, p, before, witnesses)
 		return "", err
@@ -130,9 +101,9 @@ func (c *Cluster) Alone(ctx context.Context, force bool) (string, error) {
 }
 
 func (c *Cluster) goAlone(ctx context.Context, p *server, planned bool) error {
-	mode := alone
+	mode := topology.Alone
 	if planned {
-		mode = alonePlanned
+		mode = topology.AlonePlanned
 	}
 	for _, s := range c.servers.usable().without(p) { // they must not count as witnesses until they have the new record
 		if err := s.setWitness(ctx, false); err != nil {
@@ -156,7 +127,7 @@ func (c *Cluster) EndAlone(ctx context.Context) (string, error) {
 		return "", errNoWriter
 	}
 	for _, s := range c.servers.usable() {
-		if s.follows(p) && s.source.running() && s.enlist(ctx, p.applied, connectLimit) == nil {
+		if s.Follows(p.Address) && s.Source.Running() && s.enlist(ctx, p.Applied, connectLimit) == nil {
 			return p.Name, c.protect(ctx, p)
 		}
 	}

@@ -3,6 +3,8 @@ package mariadb
 import (
 	"context"
 	"testing"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
 func TestAlone(t *testing.T) {
@@ -40,7 +42,7 @@ func TestEndAlone(t *testing.T) {
 func TestServerCountsAsDownAfterAFailedWrite(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
 		s.survey(ctx)
-		wantError(s.t, s.self.markAlone(ctx, alone), "refused")
+		wantError(s.t, s.self.markAlone(ctx, topology.Alone), "refused")
 		return s.servers.silent(), nil
 	}, []scenario{{"db1 of 2", "db1 refuses SET alone", "db1", ""}})
 }

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -23,17 +25,17 @@ func (c *Cluster) loginCure(s *server) string {
 }
 
 func (c *Cluster) primaryProblems(writes Writes, beating bool) []Problem {
-	p, name := c.servers.primary(), c.servers.latest().name
+	p, name := c.servers.primary(), c.servers.latest().Name
 	switch {
 	case name == "", writes == WritesUnknown:
 	case p == nil:
 		return problem(name, "NO_PRIMARY", "unless it is about to return, run: drover mariadb failover", "was the primary, and no server takes writes now")
 	case writes == WritesStopped:
-		err, cure := c.servers.mayReopen(p), "run: drover mariadb failover"
+		err, cure := decide.MayReopen(c.servers.states(), &p.State), "run: drover mariadb failover"
 		if err == nil {
 			return problem(name, "READ_ONLY", "start its agent, or run: drover mariadb failover --to "+name, "is the primary, but still read-only")
 		}
-		if !c.servers.majority() {
+		if !c.servers.states().HasMajority() {
 			cure = "start the other servers; if they are down and were not promoted, run: drover mariadb alone --force"
 		}
 		return problem(name, "READ_ONLY", cure, "stays read-only: %v", err)
@@ -41,7 +43,7 @@ func (c *Cluster) primaryProblems(writes Writes, beating bool) []Problem {
 		return problem(name, "WAITING", "bring a replica back, or run: drover mariadb alone", "has no replica that acknowledges, so writes wait")
 	case writes == WritesAlone:
 		cure := "bring a replica back; this ends when it has caught up"
-		if p.record.alone != alone {
+		if p.Record.Alone != topology.Alone {
 			cure = "run: drover mariadb alone --end"
 		}
 		return problem(name, "ALONE", cure, "commits without a replica, so a failover could lose commits")
@@ -53,15 +55,15 @@ func (c *Cluster) primaryProblems(writes Writes, beating bool) []Problem {
 
 func (c *Cluster) serverProblems(s *server, line *ServerStatus) []Problem {
 	rejoin := "on " + s.Name + ", run: drover mariadb rejoin"
-	_, unsupported := errors.AsType[session.UnsupportedError](s.err)
+	_, unsupported := errors.AsType[session.UnsupportedError](s.Err)
 	switch {
 	case unsupported:
-		return problem(s.Name, "UNSUPPORTED", "install a version that fits", "can't be managed: %v", s.err)
+		return problem(s.Name, "UNSUPPORTED", "install a version that fits", "can't be managed: %v", s.Err)
 	case line.Role == RoleUnknown: // see loginProblems
 		return nil
 	case line.Role == RoleDown:
 		cure := fmt.Sprintf("start %s there and check port %d; a new server needs: drover mariadb init", c.Flavor(), c.config.AdminPort)
-		return problem(s.Name, "DOWN", cure, "can't be reached: %s", session.Brief(s.err))
+		return problem(s.Name, "DOWN", cure, "can't be reached: %s", session.Brief(s.Err))
 	case line.Role == RoleNew:
 		return problem(s.Name, "NEW", "on "+s.Name+", run: drover mariadb init", "is not set up")
 	case line.Role == RoleCloning:
@@ -76,33 +78,33 @@ func (c *Cluster) serverProblems(s *server, line *ServerStatus) []Problem {
 
 func (c *Cluster) replicaProblems(s *server, line *ServerStatus, rejoin string) []Problem {
 	switch p := c.servers.primary(); {
-	case s.errant():
-		return problem(s.Name, "DIVERGED", rejoin, "has transactions of its own, up to %s", s.strays())
+	case s.Errant():
+		return problem(s.Name, "DIVERGED", rejoin, "has transactions of its own, up to %s", s.ErrantGTIDs())
 	case s.skipped(p):
 		return problem(s.Name, "BROKEN", rejoin+" --clone", "misses transactions that %s has not logged, as after loading a dump that sets GTID_PURGED", p.Name)
-	case s.stranded() || s.aheadOf(p):
+	case s.Stranded() || s.aheadOf(p):
 		return problem(s.Name, "BROKEN", rejoin+" --clone", "misses transactions: the binary log of %s has gone back, as after RESET MASTER", p.Name)
 	case len(s.foreign(p)) > 0:
 		return problem(s.Name, "DIVERGED", rejoin+" --clone", "has transactions that %s lacks: %s", p.Name, s.foreign(p))
-	case s.writable:
+	case s.Writable:
 		return problem(s.Name, "WRITABLE", rejoin, "is a replica, but not read-only")
-	case s.source.filter != "":
-		return problem(s.Name, "UNSAFE", "remove the filter; then "+rejoin+" --clone", "has %s, so it acknowledges commits that it drops", s.source.filter)
-	case !s.follows(p):
-		return problem(s.Name, "BROKEN", rejoin, "replicates from %s, not from %s", s.source.host, p.Name)
-	case s.source.sqlError != "" && !s.source.applying:
-		return problem(s.Name, "BROKEN", "fix the cause; then "+rejoin+" (with --clone if its data differs)", "can't apply a transaction: %s", s.source.sqlError)
-	case s.source.ioErrno == sqlconn.CodeBinlogGone:
-		return problem(s.Name, "BROKEN", rejoin+" --clone", "can't continue from the binary logs of %s: %s", p.Name, s.source.ioError)
-	case s.source.io != "Yes" && s.source.ioError != "":
-		return problem(s.Name, "BROKEN", "check its network and disk; then "+rejoin, "receives nothing from %s: %s", p.Name, s.source.ioError)
+	case s.Source.Filter != "":
+		return problem(s.Name, "UNSAFE", "remove the filter; then "+rejoin+" --clone", "has %s, so it acknowledges commits that it drops", s.Source.Filter)
+	case !s.Follows(p.Address):
+		return problem(s.Name, "BROKEN", rejoin, "replicates from %s, not from %s", s.Source.Host, p.Name)
+	case s.Source.SQLError != "" && !s.Source.Applying:
+		return problem(s.Name, "BROKEN", "fix the cause; then "+rejoin+" (with --clone if its data differs)", "can't apply a transaction: %s", s.Source.SQLError)
+	case s.Source.IOErrno == sqlconn.CodeBinlogGone:
+		return problem(s.Name, "BROKEN", rejoin+" --clone", "can't continue from the binary logs of %s: %s", p.Name, s.Source.IOError)
+	case s.Source.IO != "Yes" && s.Source.IOError != "":
+		return problem(s.Name, "BROKEN", "check its network and disk; then "+rejoin, "receives nothing from %s: %s", p.Name, s.Source.IOError)
 	case !line.Replicating:
 		return problem(s.Name, "STOPPED", rejoin, "is not replicating")
 	case c.standsStill(s):
 		return problem(s.Name, "STALLED", "check its network and disk; after RESET MASTER on "+p.Name+", "+rejoin+" --clone", "is connected to %s, but receives nothing", p.Name)
 	case line.Lag != nil && *line.Lag > c.config.MaxLag.Seconds():
 		return problem(s.Name, "LAGGING", "look for a long transaction, a lock or a slow disk there: SHOW PROCESSLIST", "is %.0f s behind", *line.Lag)
-	case !line.SemiSync && p.writable:
+	case !line.SemiSync && p.Writable:
 		return problem(s.Name, "ASYNC", "its agent fixes this once it has caught up; or "+rejoin, "does not acknowledge commits")
 	}
 	return nil

@@ -69,7 +69,7 @@ func (c *Cluster) restart(ctx context.Context) error {
 	if err := c.restartProcess(ctx); err != nil {
 		return err
 	}
-	if c.self.writable && !c.self.claims() {
+	if c.self.Writable && !c.self.ClaimsPrimary() {
 		return fmt.Errorf("%s did not start read-only: make sure that it reads %s, and reads it last", c.Flavor(), c.config.SettingsFile)
 	}
 	return nil
@@ -91,19 +91,9 @@ func (c *Cluster) restartProcess(ctx context.Context) error {
 	}
 	_ = session.Poll(ctx, startLimit, func() (bool, error) { // lockSelf says why it does not answer
 		c.visit(ctx, c.self)
-		return c.self.err == nil, nil
+		return c.self.Err == nil, nil
 	})
 	return c.lockSelf(ctx)
-}
-
-func (c *Cluster) lockSelf(ctx context.Context) error {
-	if err := c.needSelf(); err != nil {
-		return err
-	}
-	if err := (servers{c.self}).lock(ctx, lockWait); err != nil {
-		return err
-	}
-	return c.needSelf()
 }
 
 // kill ends the local server with SIGKILL. Gentler ways either hang on commits that wait for a replica, or report them as done.

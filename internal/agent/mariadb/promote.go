@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -27,17 +28,17 @@ type Move = wire.Move
 func (c *Cluster) promote(ctx context.Context, next, old *server) (Move, error) {
 	c.meter.Begin("promoting "+next.Name, 0, "")
 	last, others := c.servers.latest(), c.servers.usable().without(next)
-	followers := others.where(func(s *server) bool { return !s.writable && !s.stranded() && len(s.own(s.shared(next))) == 0 })
+	followers := others.where(func(s *server) bool { return !s.Writable && !s.Stranded() && len(s.own(s.shared(next))) == 0 })
 	if err := c.release(ctx, next, followers); err != nil {
 		return Move{}, unclaimedError{err}
 	}
 	mode, wait, err := c.gather(ctx, followers, next)
-	if mode == alone && old != nil && old.look(ctx) == nil {
-		err = errors.Join(err, fmt.Errorf("no server can replicate from %s: %s", next.Name, cmp.Or(old.source.ioError, "see its error log")))
+	if mode == topology.Alone && old != nil && old.look(ctx) == nil {
+		err = errors.Join(err, fmt.Errorf("no server can replicate from %s: %s", next.Name, cmp.Or(old.Source.IOError, "see its error log")))
 	}
 	if err != nil {
 		err = unclaimedError{err}
-	} else if err = c.claimOrNot(ctx, next, last.epoch, mode); err == nil {
+	} else if err = c.claimOrNot(ctx, next, last.Epoch, mode); err == nil {
 		err = next.open(ctx, mode)
 	}
 	wait()
@@ -45,7 +46,7 @@ func (c *Cluster) promote(ctx context.Context, next, old *server) (Move, error) 
 		return Move{}, err
 	}
 	replicas := followers.witnesses(next)
-	return Move{From: last.name, To: next.Name, Changed: true, Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names()}, nil
+	return Move{From: last.Name, To: next.Name, Changed: true, Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names()}, nil
 }
 
 // release ends replication on the future primary (next), and on the servers that can't become its replicas, which are those
@@ -69,12 +70,12 @@ func (c *Cluster) release(ctx context.Context, next *server, followers servers) 
 
 // claimOrNot records the server next as the primary in drover.state. It wraps an error in an unclaimedError only if that
 // write certainly failed: MariaDB returned an error, and the server's row still does not name it as the primary.
-func (c *Cluster) claimOrNot(ctx context.Context, next *server, after uint64, mode aloneMode) error {
+func (c *Cluster) claimOrNot(ctx context.Context, next *server, after uint64, mode topology.AloneMode) error {
 	err := next.claim(ctx, after, mode)
 	if !sqlconn.IsServerError(err) {
 		return err
 	}
-	if c.visit(ctx, next); next.err == nil && (servers{next}).lock(ctx, session.AnswerTimeout) == nil && next.usable() && !next.claims() {
+	if c.visit(ctx, next); next.Err == nil && (servers{next}).lock(ctx, session.AnswerTimeout) == nil && next.Usable() && !next.ClaimsPrimary() {
 		return unclaimedError{err}
 	}
 	return err
@@ -89,13 +90,13 @@ func (c *Cluster) finish(ctx context.Context, p *server) (Move, error) {
 				return move, err
 			}
 		}
-		if !p.semiSync || s.writable || s.follows(p) || s.stranded() || len(s.own(s.shared(p))) > 0 {
+		if !p.SemiSync || s.Writable || s.Follows(p.Address) || s.Stranded() || len(s.own(s.shared(p))) > 0 {
 			continue
 		}
 		if err := c.repoint(ctx, s, p); err != nil {
 			return move, err
 		}
-		if err := s.enlist(ctx, p.applied, session.StatementTimeout); err != nil {
+		if err := s.enlist(ctx, p.Applied, session.StatementTimeout); err != nil {
 			return move, err
 		}
 		move.Replicas = append(move.Replicas, s.Name)
@@ -106,7 +107,7 @@ func (c *Cluster) finish(ctx context.Context, p *server) (Move, error) {
 // gather makes the followers replicate from the new primary (next), in parallel. It returns the mode notAlone as soon as one
 // of them acknowledges commits, or the mode alone if all have failed. The returned function blocks until the remaining
 // followers are done.
-func (c *Cluster) gather(ctx context.Context, followers servers, next *server) (mode aloneMode, wait func(), err error) {
+func (c *Cluster) gather(ctx context.Context, followers servers, next *server) (mode topology.AloneMode, wait func(), err error) {
 	var all sync.WaitGroup
 	next = new(*next) // the caller may refresh its facts while followers still read them
 	results := make(chan error, len(followers))
@@ -118,19 +119,19 @@ func (c *Cluster) gather(ctx context.Context, followers servers, next *server) (
 	}
 	for range followers {
 		if <-results == nil {
-			return notAlone, all.Wait, nil
+			return topology.NotAlone, all.Wait, nil
 		}
 	}
 	for _, s := range followers { // no server may be a witness of a primary that commits alone
 		if err := s.setWitness(ctx, false); err != nil {
-			return alone, all.Wait, err
+			return topology.Alone, all.Wait, err
 		}
 	}
-	return alone, all.Wait, nil
+	return topology.Alone, all.Wait, nil
 }
 
 func (c *Cluster) turn(ctx context.Context, s, next *server) error {
-	if !s.witness && s.source.host == "" && s.applied.Behind(next.applied) == 0 { // the old primary need not connect twice
+	if !s.Witness && s.Source.Host == "" && s.Applied.Behind(next.Applied) == 0 { // the old primary need not connect twice
 		if err := s.setWitness(ctx, true); err != nil {
 			return err
 		}
@@ -138,10 +139,10 @@ func (c *Cluster) turn(ctx context.Context, s, next *server) error {
 	if err := c.listen(ctx, s, next); err != nil {
 		return err
 	}
-	if !s.witness { // enlist needs both threads
+	if !s.Witness { // enlist needs both threads
 		if err := s.dialect.startApplier(ctx, s); err != nil {
 			return err
 		}
 	}
-	return s.enlist(ctx, next.applied, session.StatementTimeout)
+	return s.enlist(ctx, next.Applied, session.StatementTimeout)
 }

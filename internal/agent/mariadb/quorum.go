@@ -3,12 +3,13 @@ package mariadb
 import (
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
 	"github.com/drover-lvs/drover/internal/cluster/census"
@@ -66,45 +67,15 @@ func (c *Cluster) closeQuorum() {
 	c.quorum, c.ownsQuorum = nil, false
 }
 
-// terms is the note that a primary with failover auto keeps. While it exists, the primary may go on alone without telling
-// its replicas, so each failover needs the arbiters' votes.
-type terms struct {
-	Round    uint64   `json:"round"`
-	Arbiters []string `json:"arbiters"` // machine IDs
-}
-
-// term returns the record's term and its arbiters, and reports whether it has one.
-func (r *record) term() (t arbiter.Term, arbiters []string, ok bool) {
-	var note terms
-	ok = r.notes.get(termsNote, &note)
-	return arbiter.Term{Epoch: r.epoch, Round: note.Round}, note.Arbiters, ok
-}
-
-// arbiters returns the IDs of the machines that vote: directors first, then witnesses and the database's own servers. A
-// machine that only serves the web has no vote, even if it is a voter in etcd.
-func (l servers) arbiters(machines []cluster.Machine) []string {
-	var directors, others []string
-	for _, m := range machines {
-		if slices.Contains(m.Roles, cluster.Director) {
-			directors = append(directors, m.ID)
-		} else if slices.Contains(m.Roles, cluster.Witness) || l.at(m.Address.Addr().String()) != nil {
-			others = append(others, m.ID)
-		}
-	}
-	slices.Sort(directors)
-	slices.Sort(others)
-	return append(directors, others...)
-}
-
 // ask returns nil once the arbiters have given the term of r this outcome.
-func (c *Cluster) ask(ctx context.Context, r *record, outcome arbiter.Outcome) error {
+func (c *Cluster) ask(ctx context.Context, r *topology.Record, outcome arbiter.Outcome) error {
 	q, err := c.needQuorum()
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
-	term, arbiters, _ := r.term()
+	term, arbiters, _ := r.Term()
 	return q.Ask(ctx, arbiter.Motion{Term: term, Outcome: outcome}, arbiters)
 }
 
@@ -116,13 +87,8 @@ func (c *Cluster) announce(ctx context.Context, p *server, outcome arbiter.Outco
 	}
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
-	term, _, _ := p.record.term()
+	term, _, _ := p.Record.Term()
 	return q.Announce(ctx, arbiter.Motion{Term: term, Outcome: outcome})
-}
-
-// protected reports whether s is a writable primary whose commits wait for a replica.
-func (s *server) protected() bool {
-	return s.claims() && s.writable && s.semiSync && s.record.alone == notAlone
 }
 
 // beginTerm starts a term on the primary p, which must be locked. It announces the term only after a replica has
@@ -138,16 +104,16 @@ func (c *Cluster) beginTerm(ctx context.Context, p *server) error {
 	if err := errors.Join(err, p.look(ctx)); err != nil {
 		return err
 	}
-	if !p.protected() || !p.canCommit() {
+	if !p.Protected() || !p.canCommit() {
 		return errNotNeeded
 	}
-	term, _, _ := p.record.term()
+	term, _, _ := p.Record.Term()
 	if last := q.Tally(state).Motion; last.Epoch > term.Epoch {
 		return arbiter.ErrOutdated
 	} else if last.Epoch == term.Epoch {
 		term.Round = max(term.Round, last.Round)
 	}
-	if err := c.writeNote(ctx, p, termsNote, terms{term.Round + 1, c.servers.arbiters(q.session.Roster().Machines)}); err != nil {
+	if err := c.writeNote(ctx, p, topology.TermsNote, topology.Terms{Round: term.Round + 1, Arbiters: decide.Arbiters(c.servers.states(), q.session.Roster().Machines)}); err != nil {
 		return err
 	}
 	return c.announce(ctx, p, arbiter.Open)
@@ -161,9 +127,9 @@ func (c *Cluster) handOnTerms(ctx context.Context, p *server) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	if p.protected() {
+	if p.Protected() {
 		_ = c.beginTerm(ctx, p) // its agent tries again
-	} else if p.claims() && p.record.alone != notAlone {
+	} else if p.ClaimsPrimary() && p.Record.Alone != topology.NotAlone {
 		_ = c.announce(ctx, p, arbiter.Alone) // its agent tries again
 	}
 }
@@ -173,36 +139,21 @@ func (c *Cluster) endTerms(ctx context.Context, p *server) error {
 	return c.aside(ctx, p, func(p *server) error {
 		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()
-		return p.replicate(ctx, "record that failover is manual", "DELETE FROM drover.notes WHERE name=?", termsNote)
-	})
-}
-
-// needsVote reports whether the last primary may have gone on alone in a way that the replicas can't see. The record r is
-// the newest that next has. No vote is needed if that primary answers, is read-only, and has nothing that next lacks.
-func (l servers) needsVote(next *server, r *record) bool {
-	if _, _, auto := r.term(); !auto {
-		return false
-	}
-	return l.followSilent() || !slices.ContainsFunc(l, func(old *server) bool {
-		return old.claims() && old.record.epoch == l.latest().epoch && !old.writable && next.lacking(old) == nil
+		return p.replicate(ctx, "record that failover is manual", "DELETE FROM drover.notes WHERE name=?", topology.TermsNote)
 	})
 }
 
 // consent asks the arbiters whether next may replace the primary of the record r, if that needs a vote. Without their
 // consent the election decides again. consent returns the risks that it has accepted.
-func (c *Cluster) consent(ctx context.Context, e Election, next *server, r *record, risks []string) ([]string, error) {
-	if r == nil || !c.servers.needsVote(next, r) {
+func (c *Cluster) consent(ctx context.Context, e Election, next *server, r *topology.Record, risks []string) ([]string, error) {
+	if r == nil || !decide.NeedsVote(c.servers.states(), &next.State, r) {
 		return risks, nil
 	}
 	err := c.ask(ctx, r, arbiter.Replace)
 	if err == nil {
 		return risks, nil
 	}
-	risks = append(slices.Clone(risks), mayBeAlone(r.name, err))
-	_, err = e.Elect(ctx, []Candidate{{next.Name, risks}})
+	risks = append(slices.Clone(risks), decide.AloneRisk(r.Name, err))
+	_, err = e.Elect(ctx, []decide.Candidate{{Name: next.Name, Risks: risks}})
 	return risks, err
-}
-
-func mayBeAlone(primary string, why error) string {
-	return fmt.Sprintf("%s may have committed alone: %v", primary, why)
 }

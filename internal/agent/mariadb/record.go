@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -21,49 +22,27 @@ CREATE TABLE IF NOT EXISTS drover.heartbeat (id TINYINT PRIMARY KEY, ms BIGINT U
 INSERT IGNORE INTO drover.heartbeat VALUES (1, 0);
 ` + createNotes
 
-// A record is the row of drover.state, which names the primary, together with the heartbeat and the notes. The primary
-// writes it, and it replicates in order with all other commits.
-type record struct {
-	epoch     uint64 // grows with each promotion; 0: there is no record
-	name      string
-	serverID  uint32
-	alone     aloneMode
-	fork      gtid.List     // the primary's history when it was promoted
-	heartbeat time.Duration // a counter that the primary's agent advances; no clock is compared with another
-	notes     notes
-	ackers    ackers // from the ackers note; without that note, every host with a replication account on this server
-}
-
-// An aloneMode says whether the primary commits without a replica.
-type aloneMode int
-
-const (
-	notAlone     aloneMode = iota
-	alone                  // until a replica has caught up
-	alonePlanned           // as alone, but the replicas have yet to leave
-)
-
-func readRecord(ctx context.Context, s *session.Session) (record, error) {
+func readRecord(ctx context.Context, s *session.Session) (topology.Record, error) {
 	r, err := s.One(ctx, "SELECT * FROM drover.state LEFT JOIN drover.heartbeat USING (id)")
 	if sqlconn.IsMissingTable(err) {
-		return record{}, nil
+		return topology.Record{}, nil
 	}
 	if err != nil {
-		return record{}, err
+		return topology.Record{}, err
 	}
 	if r.Uint("format") > recordFormat {
-		return record{}, session.UnsupportedError{Err: fmt.Errorf("a newer Drover manages this server (format %s): upgrade Drover here", r["format"])}
+		return topology.Record{}, session.UnsupportedError{Err: fmt.Errorf("a newer Drover manages this server (format %s): upgrade Drover here", r["format"])}
 	}
 	fork, err := gtid.Parse(r["fork"])
 	if err != nil {
-		return record{}, err
+		return topology.Record{}, err
 	}
-	rec := record{
-		epoch: r.Uint("epoch"), name: r["name"], serverID: uint32(r.Uint("server_id")), alone: aloneMode(r.Uint("alone")),
-		fork: fork, heartbeat: time.Duration(r.Uint("ms")) * time.Millisecond,
+	rec := topology.Record{
+		Epoch: r.Uint("epoch"), Name: r["name"], ServerID: uint32(r.Uint("server_id")), Alone: topology.AloneMode(r.Uint("alone")),
+		Fork: fork, Heartbeat: time.Duration(r.Uint("ms")) * time.Millisecond,
 	}
-	if rec.notes, err = readNotes(ctx, s); err == nil && !rec.notes.get(ackersNote, &rec.ackers) {
-		rec.ackers.Servers, err = readAccountHosts(ctx, s)
+	if rec.Notes, err = readNotes(ctx, s); err == nil && !rec.Notes.Get(topology.AckersNote, &rec.Ackers) {
+		rec.Ackers.Servers, err = readAccountHosts(ctx, s)
 	}
 	return rec, err
 }
@@ -73,7 +52,7 @@ func (s *server) replicate(ctx context.Context, step, statements string, args ..
 	err := s.write(ctx, step, "SET sql_log_bin=1; "+statements+"; SET sql_log_bin=0", args...)
 	if err != nil {
 		s.Close() // nothing else may run with the log on
-		s.err = err
+		s.Err = err
 	}
 	return err
 }
@@ -81,16 +60,16 @@ func (s *server) replicate(ctx context.Context, step, statements string, args ..
 // claim records s as the primary in drover.state, with an epoch (promotion number) greater than the argument after. The
 // epoch is at least the Unix time in milliseconds, which only serves to order forced promotions that know nothing of each
 // other.
-func (s *server) claim(ctx context.Context, after uint64, mode aloneMode) error {
-	if s.stranded() { // its position is the one that counts from now on
-		if err := s.write(ctx, "drop its mark", "DELETE FROM drover.notes WHERE name=?", strandedNote); err != nil {
+func (s *server) claim(ctx context.Context, after uint64, mode topology.AloneMode) error {
+	if s.Stranded() { // its position is the one that counts from now on
+		if err := s.write(ctx, "drop its mark", "DELETE FROM drover.notes WHERE name=?", topology.StrandedNote); err != nil {
 			return err
 		}
 	}
 	return s.replicate(ctx, "record the new primary", "REPLACE INTO drover.state (id, format, epoch, name, server_id, alone, fork) VALUES (1, ?, ?, ?, ?, ?, ?)",
-		recordFormat, max(after+1, uint64(time.Now().UnixMilli())), s.Name, s.id, mode, s.history.String())
+		recordFormat, max(after+1, uint64(time.Now().UnixMilli())), s.Name, s.ID, mode, s.History.String())
 }
 
-func (s *server) markAlone(ctx context.Context, mode aloneMode) error {
+func (s *server) markAlone(ctx context.Context, mode topology.AloneMode) error {
 	return s.replicate(ctx, "record whether it is alone", "UPDATE drover.state SET alone=?", mode)
 }

@@ -3,36 +3,21 @@ package mariadb
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 func (l servers) refusing() servers {
-	return l.where(func(s *server) bool { return session.IsRefusal(s.err) })
-}
-
-// unseenPrimary returns a server that refuses the login and that the others take for the primary, or nil. If no other server
-// answers, any that refuses may be the primary.
-func (l servers) unseenPrimary() *server {
-	if l.writer() != nil {
-		return nil
-	}
-	name := l.latest().name
-	for _, s := range l.refusing() {
-		if name == "" || name == s.Name || slices.ContainsFunc(l, func(r *server) bool { return r.follows(s) }) {
-			return s
-		}
-	}
-	return nil
+	return l.where(func(s *server) bool { return session.IsRefusal(s.Err) })
 }
 
 // seePrimary returns an error with advice if the primary refuses the login.
 func (c *Cluster) seePrimary() error {
-	if p := c.servers.unseenPrimary(); p != nil {
-		return c.unseen(p, p.err)
+	if p := decide.RefusingPrimary(c.servers.states()); p != nil {
+		return c.unseen(c.servers.owner(p), p.Err)
 	}
 	return nil
 }
@@ -58,9 +43,9 @@ const refusedKind = "REFUSED"
 // loginProblems returns a Problem for each server that refuses the login.
 func (c *Cluster) loginProblems() (list []Problem) {
 	for _, s := range c.servers {
-		err := s.err
+		err := s.Err
 		if err == nil {
-			err = s.nextLogin
+			err = s.LoginErr
 		}
 		if session.IsRefusal(err) {
 			list = append(list, problem(s.Name, refusedKind, c.refusalCure(s, err), "refuses the login")...)
@@ -79,9 +64,10 @@ func (c *Cluster) tryLogins(ctx context.Context) {
 	}
 	c.loginsAt = time.Now()
 	c.servers.usable().atOnce(func(s *server) {
-		second := &server{Member: s.Member, err: errNotAsked, polls: s.polls}
+		second := newServer(s.Member)
+		second.polls = s.polls
 		c.visit(ctx, second)
-		s.nextLogin = second.err
+		s.LoginErr = second.Err
 		second.drop(errNotAsked)
 	})
 }

@@ -5,10 +5,6 @@ import (
 	"fmt"
 	"testing"
 	"time"
-
-	"github.com/go-sql-driver/mysql"
-
-	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 )
 
 func TestRefusedLoginMovesNothing(t *testing.T) {
@@ -44,14 +40,6 @@ func TestAgentNoticesThatNewLoginsFail(t *testing.T) {
 		}
 		return seen, nil
 	}, []scenario{{"db1 of 2", "db1 locks the account after 1s, db1 restarts after 6s", "[0 0 1 1 0]", "db1 primary"}})
-}
-
-func TestNoFailoverIsPromisedWithoutALogin(t *testing.T) {
-	v := ready(2, 1)
-	v.self.nextLogin = session.MarkRefusal(mysql.ErrUnknownPlugin)
-	if why, _ := v.readiness(); why != v.self.Name+" refuses the login" {
-		t.Errorf("got the reason %q", why)
-	}
 }
 
 func TestAdminLogin(t *testing.T) {

@@ -1,18 +1,14 @@
 package mariadb
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
-	"time"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/clone"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
 // Joined is the result of Rejoin.
@@ -43,23 +39,6 @@ func (c *Cluster) Rejoin(ctx context.Context, forceClone bool) (Joined, error) {
 	return j, c.undoAfter(ctx, err)
 }
 
-// lockRejoin keeps a command and the agent from rejoining at the same time, and returns the function that unlocks. MariaDB's
-// advisory lock can't do that, because a rejoin restarts the server. It returns errBusy after wait.
-func (c *Config) lockRejoin(ctx context.Context, wait time.Duration) (func(), error) {
-	f, err := os.Open(c.SecretFile)
-	if err != nil {
-		return nil, err
-	}
-	err = session.Poll(ctx, wait, func() (bool, error) {
-		return !errors.Is(unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB), unix.EWOULDBLOCK), nil
-	})
-	if err != nil {
-		f.Close()
-		return nil, cmp.Or(ctx.Err(), errBusy)
-	}
-	return func() { f.Close() }, nil
-}
-
 func (c *Cluster) rejoin(ctx context.Context, forceClone bool) (Joined, error) {
 	c.survey(ctx)
 	if err := c.lockSelf(ctx); err != nil {
@@ -72,7 +51,7 @@ func (c *Cluster) rejoin(ctx context.Context, forceClone bool) (Joined, error) {
 		return Joined{}, fmt.Errorf("%w: run drover mariadb init", err)
 	}
 	s := c.self
-	if !s.usable() && !s.cloning && !forceClone {
+	if !s.Usable() && !s.Cloning && !forceClone {
 		return Joined{}, fmt.Errorf("%s is not set up: run drover mariadb init", s.Name)
 	}
 	return c.join(ctx, forceClone)
@@ -84,25 +63,25 @@ func (c *Cluster) needWriter(ctx context.Context) (*server, error) {
 	s, p := c.self, c.servers.writer()
 	if p == nil {
 		for _, other := range c.servers {
-			if session.IsRefusal(other.err) {
-				return nil, fmt.Errorf("%s refuses the login: %s", other.Name, c.refusalCure(other, other.err))
+			if session.IsRefusal(other.Err) {
+				return nil, fmt.Errorf("%s refuses the login: %s", other.Name, c.refusalCure(other, other.Err))
 			}
 		}
 		if silent := c.servers.silent(); len(silent) > 0 {
-			return nil, fmt.Errorf("found no primary that takes writes; %s can't be reached on port %d (%s)", silent, c.config.AdminPort, session.Brief(silent[0].err))
+			return nil, fmt.Errorf("found no primary that takes writes; %s can't be reached on port %d (%s)", silent, c.config.AdminPort, session.Brief(silent[0].Err))
 		}
 		return nil, errNoWriter
 	}
 	if p == s {
 		return nil, fmt.Errorf("%s is the primary, according to all servers that answer: see drover mariadb status", s.Name)
 	}
-	if slices.ContainsFunc(c.servers.silent(), s.follows) && p.record.epoch <= s.record.epoch && len(c.servers.witnesses(p)) == 0 && p.semiSync {
-		return nil, fmt.Errorf("%s replicates from %s, which does not answer and may have replaced %s: see drover mariadb status", s.Name, s.source.host, p.Name)
+	if slices.ContainsFunc(c.servers.silent(), func(source *server) bool { return s.Follows(source.Address) }) && p.Record.Epoch <= s.Record.Epoch && len(c.servers.witnesses(p)) == 0 && p.SemiSync {
+		return nil, fmt.Errorf("%s replicates from %s, which does not answer and may have replaced %s: see drover mariadb status", s.Name, s.Source.Host, p.Name)
 	}
 	if err := p.look(ctx); err != nil {
 		return nil, err
 	}
-	if !p.writable || !p.claims() {
+	if !p.Writable || !p.ClaimsPrimary() {
 		return nil, errNoWriter
 	}
 	return p, nil
@@ -129,7 +108,7 @@ func (c *Cluster) join(ctx context.Context, forceClone bool) (Joined, error) {
 	if lost && !forceClone {
 		c.notify("%s has MEMORY tables and has stopped replicating, so it needs a clone.", s.Name)
 	}
-	j := Joined{Server: s.Name, Primary: p.Name, Cloned: forceClone || lost || s.cloning}
+	j := Joined{Server: s.Name, Primary: p.Name, Cloned: forceClone || lost || s.Cloning}
 	if j.Cloned { // before the dump, which takes long
 		if _, err := c.checkClone(ctx, p); err != nil {
 			return j, err
@@ -138,7 +117,7 @@ func (c *Cluster) join(ctx context.Context, forceClone bool) (Joined, error) {
 			return j, err
 		}
 	}
-	if !s.cloning && (j.Cloned || len(s.own(s.shared(p))) > 0) {
+	if !s.Cloning && (j.Cloned || len(s.own(s.shared(p))) > 0) {
 		if err := c.rescue(ctx, p, &j); err != nil {
 			return j, err
 		}
@@ -166,19 +145,19 @@ func (c *Cluster) join(ctx context.Context, forceClone bool) (Joined, error) {
 // stepDown makes the local server read-only. An old primary whose commits wait for a replica has to be killed for that.
 func (c *Cluster) stepDown(ctx context.Context) error {
 	s := c.self
-	if !s.writable && !s.semiSync {
+	if !s.Writable && !s.SemiSync {
 		return nil
 	}
 	if err := s.look(ctx); err != nil {
 		return err
 	}
-	if !s.waiting {
+	if !s.Waiting {
 		err := s.shut(ctx)
 		if err == nil {
 			s.dropClients(ctx)
 			return s.look(ctx)
 		}
-		if !s.semiSync || ctx.Err() != nil {
+		if !s.SemiSync || ctx.Err() != nil {
 			return err
 		}
 	}
@@ -195,7 +174,7 @@ func (c *Cluster) follow(ctx context.Context, p *server) error {
 	if err := s.look(ctx); err != nil {
 		return err
 	}
-	if !s.follows(p) || !s.source.running() || !s.source.byGTID || s.source.port != c.config.AdminPort {
+	if !s.Follows(p.Address) || !s.Source.Running() || !s.Source.ByGTID || s.Source.Port != c.config.AdminPort {
 		if err := c.repoint(ctx, s, p); err != nil {
 			return err
 		}
@@ -207,18 +186,18 @@ func (c *Cluster) follow(ctx context.Context, p *server) error {
 	if err := s.unlock(ctx); err != nil {
 		return err
 	}
-	if p.record.alone == alone {
+	if p.Record.Alone == topology.Alone {
 		if err := (servers{p}).lock(ctx, lockWait); err != nil {
 			return err
 		}
-		if p.writable && p.claims() && p.record.alone == alone {
+		if p.Writable && p.ClaimsPrimary() && p.Record.Alone == topology.Alone {
 			if err := c.protect(ctx, p); err != nil {
 				return err
 			}
 		}
 		p.Close()
 	}
-	return c.apply(ctx, s, p.applied, session.Forever)
+	return c.apply(ctx, s, p.Applied, session.Forever)
 }
 
 // repoint makes s replicate from p. That discards the relay log, which may hold acknowledged commits. So it turns semi-sync

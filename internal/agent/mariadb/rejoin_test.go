@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -96,7 +97,7 @@ func TestClone(t *testing.T) {
 // killedWhileLoading leaves a journal of format 1.
 func killedWhileLoading(m *mock) {
 	s := m.site
-	s.dumped, m.cloning, m.source, m.witness = m.record, true, source{}, false
+	s.dumped, m.Cloning, m.Source, m.Witness = m.Record, true, topology.Source{}, false
 	base := filepath.Join(s.config.RescueFolder, s.self.Name+"-clone")
 	must.NoError(s.t, writeText(base+".sql.zst", 0o600, "")) // an empty dump
 	must.NoError(s.t, writeText(base+".json", 0o600, `{"format":1,"history":"0-1-100","position":"0-1-100","source":1,"limits":{"bytes":"1024","trust":"0"}}`))

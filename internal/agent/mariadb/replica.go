@@ -48,8 +48,8 @@ func (s *server) stopReplica(ctx context.Context, step, more string) error {
 func (mariaDB) dropPartial(context.Context, *server) error { return nil }
 
 func (mariaDB) changeSource(ctx context.Context, c *Cluster, s, primary *server) error {
-	if s.slavePos.Behind(s.applied) > 0 { // it was a primary
-		if err := s.Do(ctx, "set its position", "SET GLOBAL gtid_slave_pos=?", s.applied.String()); err != nil {
+	if s.SlavePos.Behind(s.Applied) > 0 { // it was a primary
+		if err := s.Do(ctx, "set its position", "SET GLOBAL gtid_slave_pos=?", s.Applied.String()); err != nil {
 			return err
 		}
 	}
@@ -62,7 +62,7 @@ func (mariaDB) startApplier(context.Context, *server) error { return nil }
 
 // halfTurned reports whether a promotion of p has ended between listen and startApplier on the MySQL replica s.
 func (s *server) halfTurned(p *server) bool {
-	return s.uuid != "" && s.follows(p) && s.record.epoch < p.record.epoch && s.source.io != "No" && !s.source.applying && !s.broken()
+	return s.UUID != "" && s.Follows(p.Address) && s.Record.Epoch < p.Record.Epoch && s.Source.IO != "No" && !s.Source.Applying && !s.Broken()
 }
 
 func (s *server) setWitness(ctx context.Context, on bool) error {
@@ -88,13 +88,13 @@ func (s *server) receive(ctx context.Context, position gtid.List, limit time.Dur
 		switch err := s.look(ctx); {
 		case err != nil:
 			return false, err
-		case s.source.io == "Yes":
+		case s.Source.IO == "Yes":
 			connected = time.Now()
-			return s.reach().Behind(position) == 0, nil
-		case s.source.ioErrno == sqlconn.CodeBinlogGone:
+			return s.Received().Behind(position) == 0, nil
+		case s.Source.IOErrno == sqlconn.CodeBinlogGone:
 			return false, fmt.Errorf("%s: %w", s.Name, errNeedsClone)
-		case s.source.io == "No" || time.Since(connected) > connectLimit:
-			return false, fmt.Errorf("%s can't replicate from %s: %q", s.Name, s.source.host, s.source.ioError)
+		case s.Source.IO == "No" || time.Since(connected) > connectLimit:
+			return false, fmt.Errorf("%s can't replicate from %s: %q", s.Name, s.Source.Host, s.Source.IOError)
 		}
 		return false, nil
 	})
@@ -103,17 +103,17 @@ func (s *server) receive(ctx context.Context, position gtid.List, limit time.Dur
 // enlist waits up to limit until the replica s has received position, its primary's current GTID position. It then turns
 // semi-sync on, so that s acknowledges the primary's commits.
 func (s *server) enlist(ctx context.Context, position gtid.List, limit time.Duration) error {
-	if s.stranded() {
+	if s.Stranded() {
 		return fmt.Errorf("%s: %w", s.Name, errNeedsClone)
 	}
-	if err := s.receive(ctx, position, limit); err != nil || s.witness && s.acking {
+	if err := s.receive(ctx, position, limit); err != nil || s.Witness && s.Acking {
 		return err
 	}
-	if s.acking {
-		s.witness = true
+	if s.Acking {
+		s.Witness = true
 		return s.setWitness(ctx, true)
 	}
-	if !s.source.applying { // restarting the other thread would discard the relay log
+	if !s.Source.Applying { // restarting the other thread would discard the relay log
 		return s.applyError()
 	}
 	err := s.control(context.WithoutCancel(ctx), "turn semi-sync on", "STOP SLAVE IO_THREAD; "+s.dialect.witnessStatement(true)+"; START SLAVE IO_THREAD")
@@ -126,20 +126,20 @@ func (s *server) enlist(ctx context.Context, position gtid.List, limit time.Dura
 var errNotApplying = errors.New("has stopped applying transactions")
 
 func (s *server) applyError() error {
-	return fmt.Errorf("%s %w: %q", s.Name, errNotApplying, s.source.sqlError)
+	return fmt.Errorf("%s %w: %q", s.Name, errNotApplying, s.Source.SQLError)
 }
 
 // apply waits up to limit until s has applied position, and reports the progress.
 func (c *Cluster) apply(ctx context.Context, s *server, position gtid.List, limit time.Duration) error {
-	total := int64(s.applied.Behind(position))
+	total := int64(s.Applied.Behind(position))
 	c.meter.Begin(s.Name+" is catching up", total, "transactions")
 	return session.Poll(ctx, limit, func() (bool, error) {
 		if err := s.look(ctx); err != nil {
 			return false, err
 		}
-		left := int64(s.applied.Behind(position))
+		left := int64(s.Applied.Behind(position))
 		c.meter.Set(total-left, total)
-		if left > 0 && !s.source.applying {
+		if left > 0 && !s.Source.Applying {
 			return false, s.applyError()
 		}
 		return left == 0, nil
@@ -148,8 +148,8 @@ func (c *Cluster) apply(ctx context.Context, s *server, position gtid.List, limi
 
 // applyRelayLog makes the replica s, whose IO thread is stopped, apply its whole relay log, and waits until it has.
 func (c *Cluster) applyRelayLog(ctx context.Context, s *server) error {
-	position := s.reach()
-	if !s.source.applying && s.applied.Behind(position) > 0 {
+	position := s.Received()
+	if !s.Source.Applying && s.Applied.Behind(position) > 0 {
 		if err := s.dialect.resumeRelayLog(ctx, s); err != nil {
 			return err
 		}
@@ -160,5 +160,5 @@ func (c *Cluster) applyRelayLog(ctx context.Context, s *server) error {
 // resumeRelayLog goes by file and position. With GTIDs, START SLAVE would delete the relay log, the only copy of its commits.
 func (mariaDB) resumeRelayLog(ctx context.Context, s *server) error {
 	return s.Do(ctx, "apply its relay log", "CHANGE MASTER TO master_use_gtid=no, relay_log_file=?, relay_log_pos=?; START SLAVE SQL_THREAD",
-		s.source.relayFile, s.source.relayPos)
+		s.Source.RelayFile, s.Source.RelayPos)
 }

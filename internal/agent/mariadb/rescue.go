@@ -38,7 +38,7 @@ func (c *Cluster) rescue(ctx context.Context, p *server, j *Joined) (err error) 
 		}
 	}
 	if len(t.files) > 0 && t.transactions == 0 {
-		return s.dialect.rewind(ctx, s, t, p.history)
+		return s.dialect.rewind(ctx, s, t, p.History)
 	}
 	path := filepath.Join(c.config.RescueFolder, s.Name+time.Now().UTC().Format("-20060102-150405.000")+".sql")
 	if err = os.MkdirAll(c.config.RescueFolder, 0o700); err == nil {

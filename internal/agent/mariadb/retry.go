@@ -3,6 +3,8 @@ package mariadb
 import (
 	"errors"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 )
 
 // mostRescues is how many failed attempts to rejoin may each leave a file in the rescue folder. More could fill the disk.
@@ -15,7 +17,7 @@ func (e rescuedError) Unwrap() error { return e.error }
 
 // A retry spaces the attempts at one action.
 type retry struct {
-	action   action
+	action   decide.Action
 	epoch    uint64
 	failures int
 	rescues  int
@@ -23,7 +25,7 @@ type retry struct {
 }
 
 // allows reports whether the action may run. Another action, or another primary, starts afresh.
-func (r *retry) allows(now time.Time, a action, epoch uint64) bool {
+func (r *retry) allows(now time.Time, a decide.Action, epoch uint64) bool {
 	if a != r.action || epoch != r.epoch {
 		*r = retry{action: a, epoch: epoch}
 	}
@@ -36,7 +38,7 @@ func (r *retry) note(now time.Time, err error) {
 	pause := decideEvery
 	if err != nil {
 		pause = time.Second
-		if r.action == doRejoin {
+		if r.action == decide.Rejoin {
 			pause <<= min(r.failures, 12)
 		}
 		r.failures++

@@ -46,7 +46,7 @@ func (c *Cluster) followSecrets(ctx context.Context, accepted []secret, stamp st
 		return err
 	}
 	defer s.unlock(ctx) //nolint:errcheck // a session that has failed loses its lock
-	if err := errors.Join(servers{s}.lock(ctx, 0), s.err); err != nil {
+	if err := errors.Join(servers{s}.lock(ctx, 0), s.Err); err != nil {
 		return err
 	}
 	for _, a := range changes {
@@ -59,7 +59,7 @@ func (c *Cluster) followSecrets(ctx context.Context, accepted []secret, stamp st
 			return err
 		}
 	}
-	if s.source.port == c.config.AdminPort && string(done) != id && (done != nil || c.secret.rotated()) {
+	if s.Source.Port == c.config.AdminPort && string(done) != id && (done != nil || c.secret.rotated()) {
 		if err := c.loginToSource(ctx); err != nil {
 			return err
 		}
@@ -71,10 +71,10 @@ func (c *Cluster) followSecrets(ctx context.Context, accepted []secret, stamp st
 func (c *Cluster) loginToSource(ctx context.Context) error {
 	s, p := c.self, c.servers.primary()
 	// A failover stops the IO thread to keep the old primary from committing.
-	if p == nil || !s.follows(p) || !s.source.applying || s.source.io == "No" && (!p.writable || len(c.servers.silent()) > 0) {
+	if p == nil || !s.Follows(p.Address) || !s.Source.Applying || s.Source.IO == "No" && (!p.Writable || len(c.servers.silent()) > 0) {
 		return errNoSource
 	}
-	if err := c.apply(ctx, s, s.reach(), relayLimit); err != nil {
+	if err := c.apply(ctx, s, s.Received(), relayLimit); err != nil {
 		return fmt.Errorf("%w: %w", errLagging, err)
 	}
 	if err := s.control(ctx, "stop receiving", "STOP SLAVE IO_THREAD"); err != nil {
@@ -83,7 +83,7 @@ func (c *Cluster) loginToSource(ctx context.Context) error {
 	if err := s.dialect.setSourcePassword(ctx, c, s, c.secret.password(replicaAccount)); err != nil {
 		return errors.Join(err, s.control(ctx, "receive again", "START SLAVE IO_THREAD"))
 	}
-	if err := s.receive(ctx, p.applied, connectLimit); err != nil && !errors.Is(err, session.ErrTooSlow) {
+	if err := s.receive(ctx, p.Applied, connectLimit); err != nil && !errors.Is(err, session.ErrTooSlow) {
 		return err
 	}
 	_, err := s.unstick(ctx, p)
@@ -101,7 +101,7 @@ func (c *Cluster) endForeignSessions(ctx context.Context) error {
 	err = c.self.Each(ctx, func(r sqlconn.Row) { sessions = append(sessions, reader{r["id"], replicaAccount, r["host"]}) },
 		"SELECT id, host FROM information_schema.processlist WHERE user IN (?, ?)", adminAccount, replicaAccount)
 	for _, r := range sessions {
-		if from := c.servers.at(a.address(ctx, r)); from == nil || from.err != nil {
+		if from := c.servers.at(a.address(ctx, r)); from == nil || from.Err != nil {
 			_ = c.self.Exec(ctx, "KILL CONNECTION "+r.id) // it may have left by itself
 		}
 	}

@@ -25,7 +25,7 @@ func (p *part) followSecrets(ctx context.Context, c *Cluster) []Problem {
 	accepted := c.acceptedSecrets()
 	err := c.followSecrets(ctx, accepted, filepath.Join(p.host.State, sourceStamp))
 	p.followed.Store(&followed{accepted, err})
-	if err == nil || !c.self.usable() || errors.Is(err, errBusy) || errors.Is(err, errLagging) {
+	if err == nil || !c.self.Usable() || errors.Is(err, errBusy) || errors.Is(err, errLagging) {
 		return nil
 	}
 	return problem(c.self.Name, "FAILED", "see drover mariadb status", "can't change to the new secret: %v", err)
@@ -43,7 +43,7 @@ func (p *part) CheckSecret(ctx context.Context, path string) error {
 	}
 	defer c.Close()
 	c.visit(ctx, c.self)
-	if s := c.self; s.source.host != "" && !s.source.applying {
+	if s := c.self; s.Source.Host != "" && !s.Source.Applying {
 		return errNoSource
 	}
 	return c.needSelf()

@@ -13,6 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
 	"github.com/drover-lvs/drover/test/must"
@@ -87,7 +88,7 @@ func (s *site) automate() {
 	voter.Go(func() { arbiter.Run(s.t.Context(), session, folder, slog.New(slog.DiscardHandler)) })
 	s.config.AutoFailover, s.quorum = true, s.quorumOver(session)
 	for _, m := range s.mocks {
-		m.note(termsNote, encode(terms{1, []string{session.Self().ID}}))
+		m.note(topology.TermsNote, topology.EncodeNote(topology.Terms{Round: 1, Arbiters: []string{session.Self().ID}}))
 	}
 	s.propose(5, 1, arbiter.Open)
 }

@@ -73,7 +73,7 @@ func (mariaDB) safety() []setting {
 // ID and log names of a server that replicates already.
 func (c *Cluster) settings(now sqlconn.Row, skipNames bool) []setting {
 	id := now["server_id"]
-	if id == "1" && c.self.source.host == "" && len(c.self.history) == 0 {
+	if id == "1" && c.self.Source.Host == "" && len(c.self.History) == 0 {
 		id = fmt.Sprint(c.freeID())
 	}
 	list := append([]setting{{"server_id", id, "Differs on every server."}}, c.self.dialect.settings(c, now)...)
@@ -85,7 +85,7 @@ func (c *Cluster) settings(now sqlconn.Row, skipNames bool) []setting {
 
 func (m mariaDB) settings(c *Cluster, now sqlconn.Row) []setting {
 	// With another name, replication would not start again if init has to restore the old settings.
-	relayLog := strings.TrimSuffix(c.self.source.relayFile, filepath.Ext(c.self.source.relayFile))
+	relayLog := strings.TrimSuffix(c.self.Source.RelayFile, filepath.Ext(c.self.Source.RelayFile))
 	return append([]setting{
 		{"bind_address", "*", "Listen on this server's address and on the VIPs."},
 		{"extra_port", strconv.Itoa(c.config.AdminPort), "Replicas and Drover connect here, even when clients use up max_connections."},
@@ -106,7 +106,7 @@ func (m mariaDB) settings(c *Cluster, now sqlconn.Row) []setting {
 func (c *Cluster) freeID() uint32 {
 	a := c.self.Address.As16()
 	id := max(2, uint32(a[14])<<8|uint32(a[15]))
-	for slices.ContainsFunc(c.servers, func(s *server) bool { return s.id == id }) {
+	for slices.ContainsFunc(c.servers, func(s *server) bool { return s.ID == id }) {
 		id += 1 << 16
 	}
 	return id

@@ -3,9 +3,10 @@ package mariadb
 import (
 	"context"
 	"slices"
-	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
@@ -50,10 +51,10 @@ func (c *Cluster) Status(ctx context.Context) Status {
 	c.survey(ctx)
 	beating := false
 	if p := c.servers.writer(); p != nil {
-		before := p.record.heartbeat
-		beating = session.Poll(ctx, heartbeatLimit, func() (bool, error) {
+		before := p.Record.Heartbeat
+		beating = session.Poll(ctx, topology.HeartbeatLimit, func() (bool, error) {
 			err := p.look(ctx)
-			return p.record.heartbeat != before, err
+			return p.Record.Heartbeat != before, err
 		}) == nil
 		_ = sleep.For(ctx, beatEvery/10) // or the beat that was just written would count as lag
 		c.servers.usable().atOnce(func(s *server) { _ = s.look(ctx) })
@@ -66,13 +67,9 @@ func (c *Cluster) Status(ctx context.Context) Status {
 	return status
 }
 
-// heartbeatLimit is how long the heartbeat, a counter that the primary's agent advances in the database, may stay unchanged
-// before Status reports it as stopped.
-const heartbeatLimit = 3 * time.Second
-
 func (c *Cluster) describe(beating bool) Status {
 	p := c.servers.primary()
-	status := Status{Primary: c.servers.latest().name, Writes: c.writes(), Problems: []Problem{}, Self: c.self.Member}
+	status := Status{Primary: c.servers.latest().Name, Writes: c.writes(), Problems: []Problem{}, Self: c.self.Member}
 	status.Problems = append(status.Problems, c.primaryProblems(status.Writes, beating)...)
 	at := 0
 	if status.Writes == WritesStopped || status.Writes == WritesWaiting { // the report takes the first problem for the cause
@@ -81,13 +78,13 @@ func (c *Cluster) describe(beating bool) Status {
 	status.Problems = slices.Insert(status.Problems, at, c.loginProblems()...)
 	for _, s := range c.servers {
 		line := ServerStatus{
-			Member: s.Member, Role: c.servers.role(s), Writable: s.writable, Replicating: s.source.running(),
-			SemiSync: s.semiSync || s.witness && s.acking && s.source.io == "Yes", Position: s.applied.String(),
+			Member: s.Member, Role: c.servers.role(s), Writable: s.Writable, Replicating: s.Source.Running(),
+			SemiSync: s.SemiSync || s.Witness && s.Acking && s.Source.IO == "Yes", Position: s.Applied.String(),
 		}
 		if line.Role == RoleReplica && p != nil {
-			line.Behind = new(s.applied.Behind(p.applied))
+			line.Behind = new(s.Applied.Behind(p.Applied))
 			if beating {
-				line.Lag = new(max(0, p.record.heartbeat-s.record.heartbeat).Seconds())
+				line.Lag = new(max(0, p.Record.Heartbeat-s.Record.Heartbeat).Seconds())
 			}
 		}
 		status.Servers = append(status.Servers, line)
@@ -106,15 +103,15 @@ func (c *Cluster) writes() Writes {
 		return WritesStopped
 	}
 	acking := c.servers.where(func(s *server) bool {
-		return s.follows(p) && s.acking && s.source.io == "Yes" && !s.aheadOf(p) && !c.standsStill(s)
+		return s.Follows(p.Address) && s.Acking && s.Source.IO == "Yes" && !s.aheadOf(p) && !c.standsStill(s)
 	})
-	outsiders := len(c.servers.outsiders(c.seen.ackers)) > 0
+	outsiders := len(decide.OutsiderRisks(c.servers.states(), c.seen.ackers)) > 0
 	switch {
-	case !p.semiSync || p.record.alone != notAlone:
+	case !p.SemiSync || p.Record.Alone != topology.NotAlone:
 		return WritesAlone
-	case outsiders && p.ackers > 0 || slices.ContainsFunc(acking, func(s *server) bool { return !s.keepsAll(p) }):
+	case outsiders && p.AckerCount > 0 || slices.ContainsFunc(acking, func(s *server) bool { return !s.keepsAll(p) }):
 		return WritesUnproven
-	case len(acking) == 0 && unseen && p.ackers > 0:
+	case len(acking) == 0 && unseen && p.AckerCount > 0:
 		return WritesUnproven
 	case len(acking) == 0:
 		return WritesWaiting
@@ -124,17 +121,17 @@ func (c *Cluster) writes() Writes {
 
 func (l servers) role(s *server) Role {
 	switch {
-	case session.IsRefusal(s.err):
+	case session.IsRefusal(s.Err):
 		return RoleUnknown
-	case s.err != nil:
+	case s.Err != nil:
 		return RoleDown
-	case s.cloning:
+	case s.Cloning:
 		return RoleCloning
-	case !s.usable():
+	case !s.Usable():
 		return RoleNew
 	case s == l.primary():
 		return RolePrimary
-	case s.source.host == "":
+	case s.Source.Host == "":
 		return RoleDetached
 	}
 	return RoleReplica

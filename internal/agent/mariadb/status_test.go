@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology/topologytest"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 )
 
@@ -40,15 +41,16 @@ func TestStatus(t *testing.T) {
 		{"db1 of 2", "db2 is full, db1 goes alone", "alone, db2 REFUSED, db1 ALONE", ""},
 		{"db1 of 2", "db2 is full, db2 stops receiving", "waiting, db1 WAITING, db2 REFUSED", ""},
 		{"db2 of 2", "db1 dies", "stopped, db1 NO_PRIMARY, db1 DOWN", ""},
-		{"db2 of 2", "automatic, paused, db1 dies", "stopped, db1 NO_PRIMARY, db1 DOWN, " + whyPaused, ""},
+		{"db2 of 2", "automatic, paused, db1 dies", "stopped, db1 NO_PRIMARY, db1 DOWN, " + "the cluster is paused", ""},
 		{"db1 of 2", "automatic, no quorum, db2 dies", "waiting, db1 WAITING, db2 DOWN, " + store.ErrUnavailable.Error(), ""},
 	})
 }
 
 func TestStatusNamesTheFailedAction(t *testing.T) {
 	v, s := ready(2, 1), Status{Failover: new(AutoFailover)}
-	primaryDies(v)
-	if v.explain(&s, "can't replace the primary"); s.Failover.Reason != "can't replace the primary" {
+	topologytest.Kill(v.Servers[0])
+	v.LeaseHolder = ""
+	if explain(v, &s, "can't replace the primary"); s.Failover.Reason != "can't replace the primary" {
 		t.Errorf("got the reason %q", s.Failover.Reason)
 	}
 }

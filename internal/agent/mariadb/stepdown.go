@@ -25,7 +25,7 @@ func (c *Cluster) StepDown(ctx context.Context, unused func(context.Context) wir
 	if !c.mayStepDown() {
 		return Move{}, nil
 	}
-	if c.visit(ctx, c.self); !c.self.claims() || !c.self.writable {
+	if c.visit(ctx, c.self); !c.self.ClaimsPrimary() || !c.self.Writable {
 		return Move{}, nil
 	}
 	for begin := time.Now(); ; {
@@ -54,7 +54,7 @@ func (l servers) bestSuccessor(old *server, avoid wire.Unused) (best *server, er
 		}
 		if refusal := avoid.Check(s.Name); refusal != nil {
 			err = refusal
-		} else if best == nil || best.applied.Behind(s.applied) > 0 {
+		} else if best == nil || best.Applied.Behind(s.Applied) > 0 {
 			best = s
 		}
 	}
@@ -70,7 +70,7 @@ func (c *Cluster) StandAside(ctx context.Context) (string, error) {
 	if !c.mayStepDown() || c.config.NeverAlone {
 		return "", nil
 	}
-	if c.visit(ctx, c.self); !c.self.witness {
+	if c.visit(ctx, c.self); !c.self.Witness {
 		return "", nil
 	}
 	c.Close() // locks are taken in order

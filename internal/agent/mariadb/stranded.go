@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
@@ -11,11 +12,11 @@ import (
 // receives nothing, and would later skip the transactions that reuse its sequence numbers. The caller must have read the
 // state of p after that of s.
 func (s *server) aheadOf(p *server) bool {
-	if p.uuid != "" {
-		return s.follows(p) && p.writable && p.applied.Behind(p.written(s.reach())) > 0
+	if p.UUID != "" {
+		return s.Follows(p.Address) && p.Writable && p.Applied.Behind(p.Written(s.Received())) > 0
 	}
-	return s.follows(p) && p.writable && slices.ContainsFunc(s.reach(), func(g gtid.ID) bool {
-		last := p.applied.LastSeq(g.Domain)
+	return s.Follows(p.Address) && p.Writable && slices.ContainsFunc(s.Received(), func(g gtid.ID) bool {
+		last := p.Applied.LastSeq(g.Domain)
 		return last > 0 && last < g.Seq
 	})
 }
@@ -24,16 +25,16 @@ func (s *server) aheadOf(p *server) bool {
 // there. By default, a dump of a server with GTIDs turns the log off and adds to gtid_purged, and MySQL compares that set only
 // when a replica connects. The caller must have read the state of s after that of p.
 func (s *server) skipped(p *server) bool {
-	return s.follows(p) && s.source.io == "Yes" && s.source.byGTID && s.holds().Behind(p.purged) > 0
+	return s.Follows(p.Address) && s.Source.IO == "Yes" && s.Source.ByGTID && s.FullHistory().Behind(p.Purged) > 0
 }
 
 // foreign returns the transactions of the MySQL replica s that its primary p lacks, and that neither of them has written.
 // They come from SET gtid_next, a replayed binary log or a dump. The caller must have read the state of p after that of s.
 func (s *server) foreign(p *server) gtid.List {
-	if p.uuid == "" || !s.follows(p) || !p.writable {
+	if p.UUID == "" || !s.Follows(p.Address) || !p.Writable {
 		return nil
 	}
-	return slices.DeleteFunc(p.applied.Lacks(s.applied), func(g gtid.ID) bool { return s.wrote(g) || p.wrote(g) })
+	return slices.DeleteFunc(p.Applied.Lacks(s.Applied), func(g gtid.ID) bool { return s.Wrote(g) || p.Wrote(g) })
 }
 
 // mismatched reports whether the replica s has missed transactions of its primary p for good.
@@ -41,25 +42,21 @@ func (s *server) mismatched(p *server) bool { return s.aheadOf(p) || s.skipped(p
 
 // keepsAll reports whether the replica s applies all that it acknowledges, and has missed nothing of its primary p before.
 func (s *server) keepsAll(p *server) bool {
-	return s.source.applying && !s.broken() && !s.skipped(p) && s.source.filter == ""
+	return s.Source.Applying && !s.Broken() && !s.skipped(p) && s.Source.Filter == ""
 }
-
-// stranded reports whether the replica is marked as having been mismatched, as after RESET MASTER on the primary.
-// Its GTID position then means nothing until its data is replaced by a clone.
-func (s *server) stranded() bool { return s.record.notes[strandedNote] != "" }
 
 // strand records, in the table drover.notes on s only, that the replica s is mismatched and needs a fresh clone.
 // It also turns semi-sync off on s. The note is needed because positions no longer show the fault once the primary has
 // passed s.
 func (s *server) strand(ctx context.Context) error {
 	return s.write(ctx, "mark its position as void", s.Spell("SET GLOBAL rpl_semi_sync_slave_enabled=0; ")+createNotes+"; REPLACE INTO drover.notes VALUES (?, ?)",
-		strandedNote, encode(s.reach().String()))
+		topology.StrandedNote, topology.EncodeNote(s.Received().String()))
 }
 
 // strandAhead marks each mismatched replica of the primary p as stranded: it needs a fresh clone. The
 // caller must hold the servers' advisory locks (GET_LOCK). Afterwards, no healthy replica seems to be ahead of p.
 func (l servers) strandAhead(ctx context.Context, p *server) error {
-	suspects := l.usable().where(func(s *server) bool { return (s.mismatched(p) || len(s.foreign(p)) > 0) && !s.stranded() })
+	suspects := l.usable().where(func(s *server) bool { return (s.mismatched(p) || len(s.foreign(p)) > 0) && !s.Stranded() })
 	if len(suspects) == 0 {
 		return nil
 	}
@@ -80,12 +77,6 @@ func (l servers) strandAhead(ctx context.Context, p *server) error {
 	return p.look(ctx) // last, because a replica that is read later than a busy primary is ahead of it
 }
 
-// broken reports whether the replica s can't apply the transactions that it receives. It may still send semi-sync
-// acknowledgements, but they are not safe to rely on: a repair is likely to discard its relay log.
-func (s *server) broken() bool {
-	return s.errant() || s.stranded() || s.source.sqlError != "" && !s.source.applying
-}
-
 // A reading is a snapshot of how far a replica had read its source's binary log, and of the primary's position at that
 // time.
 type reading struct {
@@ -95,11 +86,11 @@ type reading struct {
 }
 
 func (s *server) reading(p *server) reading {
-	return reading{s.source.logFile, s.source.logPos, p.applied}
+	return reading{s.Source.LogFile, s.Source.LogPos, p.Applied}
 }
 
 // standsAt reports whether the replica s is stalled: it is connected but has received nothing since the snapshot r was
 // taken, although the primary had more transactions then.
 func (s *server) standsAt(r reading) bool {
-	return s.source.io == "Yes" && s.source.logFile == r.file && s.source.logPos == r.offset && s.reach().Behind(r.primary) > 0
+	return s.Source.IO == "Yes" && s.Source.LogFile == r.file && s.Source.LogPos == r.offset && s.Received().Behind(r.primary) > 0
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -15,13 +16,13 @@ import (
 type busyPair struct {
 	dialect
 	commits *uint64
-	facts   facts
+	facts   topology.Facts
 }
 
-func (b busyPair) readFacts(context.Context, *session.Session) (facts, error) {
+func (b busyPair) readFacts(context.Context, *session.Session) (topology.Facts, error) {
 	*b.commits++
 	f := b.facts
-	f.applied = gtid.List{{Server: 1, Seq: *b.commits}}
+	f.Applied = gtid.List{{Server: 1, Seq: *b.commits}}
 	return f, nil
 }
 
@@ -29,14 +30,14 @@ func (b busyPair) readFacts(context.Context, *session.Session) (facts, error) {
 func TestReplicaOfBusyPrimarySucceedsIt(t *testing.T) {
 	var commits uint64
 	address := netip.MustParseAddr("192.0.2.11")
-	state := record{epoch: 1, serverID: 1}
-	member := func(m Member, f facts) *server {
-		s := &server{Member: m, Session: &session.Session{}, dialect: busyPair{commits: &commits, facts: f}}
+	state := topology.Record{Epoch: 1, ServerID: 1}
+	member := func(m Member, f topology.Facts) *server {
+		s := &server{State: topology.State{Member: m}, Session: &session.Session{}, dialect: busyPair{commits: &commits, facts: f}}
 		must.NoError(t, s.look(t.Context()))
 		return s
 	}
-	primary := member(Member{Name: "db1", Address: address}, facts{id: 1, writable: true, record: state})
-	replica := member(Member{Name: "db2"}, facts{id: 2, record: state, source: source{host: address.String(), io: "Yes", applying: true}})
+	primary := member(Member{Name: "db1", Address: address}, topology.Facts{ID: 1, Writable: true, Record: state})
+	replica := member(Member{Name: "db2"}, topology.Facts{ID: 2, Record: state, Source: topology.Source{Host: address.String(), IO: "Yes", Applying: true}})
 	if !replica.aheadOf(primary) {
 		t.Fatal("the replica does not seem to be ahead")
 	}
@@ -59,8 +60,8 @@ func TestReplicaThatWasReadLaterIsNotMismatched(t *testing.T) {
 
 func TestMySQLReplicaAheadOfItsPrimary(t *testing.T) {
 	l := healthyMySQL(t)
-	l[0].writable = true
-	must.NoError(t, l[1].setPosition(set(t, "A:1-101,B:1-11,C:1"), ""))
+	l[0].Writable = true
+	must.NoError(t, setPosition(&l[1].Facts, set(t, "A:1-101,B:1-11,C:1"), ""))
 	if got, want := fmt.Sprint(l[1].aheadOf(l[0]), l[1].foreign(l[0])), fmt.Sprint(true, set(t, "C:1")); got != want {
 		t.Errorf("ahead and foreign: got %s, want %s", got, want)
 	}

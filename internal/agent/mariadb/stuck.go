@@ -15,7 +15,7 @@ const stuckAfter = time.Second
 // holdsUp reports whether a commit on the primary p waits for a semi-sync acknowledgement from the replica s, although s has
 // already received it.
 func (s *server) holdsUp(p *server) bool {
-	return p.waiting && s.follows(p) && s.witness && s.acking && s.source.io == "Yes" && s.reach().Behind(p.applied) == 0
+	return p.Waiting && s.Follows(p.Address) && s.Witness && s.Acking && s.Source.IO == "Yes" && s.Received().Behind(p.Applied) == 0
 }
 
 // unstick frees commits on the primary p that the replica s received before it reconnected. The replica never acknowledges such
@@ -28,10 +28,10 @@ func (s *server) unstick(ctx context.Context, p *server) (bool, error) {
 	if err := p.look(ctx); err != nil {
 		return false, err
 	}
-	before := p.applied
+	before := p.Applied
 	err := session.Poll(ctx, stuckAfter, func() (bool, error) {
 		err := errors.Join(s.look(ctx), p.look(ctx))
-		return !s.holdsUp(p) || before.Behind(p.applied) > 0, err
+		return !s.holdsUp(p) || before.Behind(p.Applied) > 0, err
 	})
 	if !errors.Is(err, session.ErrTooSlow) {
 		return false, err
@@ -42,7 +42,7 @@ func (s *server) unstick(ctx context.Context, p *server) (bool, error) {
 	if err := errors.Join(p.dialect.cycleSemiSync(ctx, p), p.look(ctx)); err != nil {
 		return true, err
 	}
-	return true, s.enlist(ctx, p.applied, connectLimit)
+	return true, s.enlist(ctx, p.Applied, connectLimit)
 }
 
 func (mariaDB) cycleSemiSync(ctx context.Context, p *server) error {

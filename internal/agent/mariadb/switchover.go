@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -30,11 +32,11 @@ func (c *Cluster) Switchover(ctx context.Context, to string, timeout time.Durati
 		return Move{}, err
 	}
 	c.servers.forgive(ctx)
-	old, name := c.servers.primary(), c.servers.latest().name
+	old, name := c.servers.primary(), c.servers.latest().Name
 	if _, err := c.servers.silent().named(name); err == nil {
 		return Move{}, fmt.Errorf("the primary %s does not answer: if it is dead, run drover mariadb failover", name)
 	}
-	if old == nil || !old.writable && (old.Name == to || c.servers.superseded(old) != nil) {
+	if old == nil || !old.Writable && (old.Name == to || decide.Superseded(c.servers.states(), &old.State) != nil) {
 		return c.replace(ctx, Operator{To: to}, time.Now())
 	}
 	if old.Name == to {
@@ -47,7 +49,7 @@ func (c *Cluster) Switchover(ctx context.Context, to string, timeout time.Durati
 	if err != nil {
 		return Move{}, err
 	}
-	if old.writable {
+	if old.Writable {
 		err = c.noteEvents(ctx, old)
 		_ = old.awaitEvents(ctx, min(timeout, pauseLimit)) // handOver deals with an event that is still running
 	}
@@ -63,15 +65,15 @@ func (c *Cluster) Switchover(ctx context.Context, to string, timeout time.Durati
 // swap moves the primary role from the old primary to a replica (next) that has nearly caught up. If that replica does not
 // take over, the old primary takes writes again.
 func (c *Cluster) swap(ctx context.Context, old, next *server) (Move, error) {
-	if old.writable {
+	if old.Writable {
 		release, err := old.holdClients(ctx, c.config.DrainTimeout)
 		defer release()
 		if err != nil {
 			return Move{}, fmt.Errorf("%w; %s stays the primary", err, old.Name)
 		}
 	}
-	begin, wasOpen, mode := time.Now(), old.writable, old.record.alone
-	replicas := c.servers.usable().where(func(s *server) bool { return s.follows(old) && s.source.running() && !s.broken() })
+	begin, wasOpen, mode := time.Now(), old.Writable, old.Record.Alone
+	replicas := c.servers.usable().where(func(s *server) bool { return s.Follows(old.Address) && s.Source.Running() && !s.Broken() })
 	if err := c.handOver(ctx, old, next); err != nil {
 		return Move{}, err
 	}
@@ -90,7 +92,7 @@ func (c *Cluster) swap(ctx context.Context, old, next *server) (Move, error) {
 
 func (l servers) successor(old *server, to string) (best *server, err error) {
 	fit := l.usable().where(func(s *server) bool {
-		return s.follows(old) && s.source.running() && !s.broken() && !s.mismatched(old) && len(s.foreign(old)) == 0 && s.source.filter == "" && !s.writable
+		return s.Follows(old.Address) && s.Source.Running() && !s.Broken() && !s.mismatched(old) && len(s.foreign(old)) == 0 && s.Source.Filter == "" && !s.Writable
 	})
 	if equal := fit.where(l.equal); len(equal) > 0 {
 		if s, err := fit.named(to); err == nil && l.differs(s) {
@@ -99,7 +101,7 @@ func (l servers) successor(old *server, to string) (best *server, err error) {
 		fit = fit.without(fit.where(l.differs)...)
 	}
 	for _, s := range fit {
-		if s.Name == to || to == "" && (best == nil || best.applied.Behind(s.applied) > 0) {
+		if s.Name == to || to == "" && (best == nil || best.Applied.Behind(s.Applied) > 0) {
 			best = s
 		}
 	}
@@ -108,7 +110,7 @@ func (l servers) successor(old *server, to string) (best *server, err error) {
 		return nil, fmt.Errorf("%s is not a working replica of %s: see drover mariadb status", to, old.Name)
 	case best == nil:
 		return nil, fmt.Errorf("%s has no working replica: see drover mariadb status", old.Name)
-	case !l.majority():
+	case !l.states().HasMajority():
 		return nil, fmt.Errorf("a switchover needs more than half of the servers, and only %s are there", l.usable())
 	}
 	return best, nil
@@ -123,9 +125,9 @@ func (c *Cluster) approach(ctx context.Context, old, next *server, timeout time.
 			return err
 		}
 		begin := time.Now()
-		err := c.apply(ctx, next, old.applied, time.Until(deadline))
+		err := c.apply(ctx, next, old.Applied, time.Until(deadline))
 		if errors.Is(err, session.ErrTooSlow) {
-			return fmt.Errorf("%s is still %s behind after %s", next.Name, transactions(next.applied.Behind(old.applied)), timeout)
+			return fmt.Errorf("%s is still %s behind after %s", next.Name, topology.Transactions(next.Applied.Behind(old.Applied)), timeout)
 		}
 		if err != nil || time.Since(begin) < enough {
 			return err
@@ -136,7 +138,7 @@ func (c *Cluster) approach(ctx context.Context, old, next *server, timeout time.
 // handOver stops writes on the old primary, and waits until its successor (next) has applied the last of them. If that
 // fails, the old primary takes writes again.
 func (c *Cluster) handOver(ctx context.Context, old, next *server) error {
-	ctx, wasOpen := context.WithoutCancel(ctx), old.writable
+	ctx, wasOpen := context.WithoutCancel(ctx), old.Writable
 	err := old.shut(ctx)
 	if err == nil {
 		err = c.stopEvents(ctx, old, wasOpen)
@@ -144,7 +146,7 @@ func (c *Cluster) handOver(ctx context.Context, old, next *server) error {
 	if err == nil {
 		err = old.look(ctx)
 	}
-	position := old.applied
+	position := old.Applied
 	if err == nil {
 		err = c.apply(ctx, next, position, pauseLimit)
 	}
@@ -156,7 +158,7 @@ func (c *Cluster) handOver(ctx context.Context, old, next *server) error {
 		err = errors.New("a long write or LOCK TABLES is in the way (see SHOW PROCESSLIST)")
 	case errors.Is(err, session.ErrTooSlow):
 		err = fmt.Errorf("%s did not apply the last transactions within %s", next.Name, pauseLimit)
-	case err == nil && position.Behind(old.applied) > 0:
+	case err == nil && position.Behind(old.Applied) > 0:
 		err = errors.New("an account with READ_ONLY ADMIN, such as root, keeps writing")
 	case err == nil:
 		return nil
@@ -165,11 +167,4 @@ func (c *Cluster) handOver(ctx context.Context, old, next *server) error {
 		return fmt.Errorf("%w; see drover mariadb status", err)
 	}
 	return fmt.Errorf("%w; %s stays the primary", err, old.Name)
-}
-
-func transactions(n uint64) string {
-	if n == 1 {
-		return "1 transaction"
-	}
-	return fmt.Sprintf("%d transactions", n)
 }

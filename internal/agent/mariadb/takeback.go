@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
 // An unclaimedError means that a promotion failed before the chosen replica recorded itself as the primary in the table
@@ -15,7 +17,7 @@ func (e unclaimedError) Unwrap() error { return e.error }
 // takeBack undoes a failed switchover by making the old primary writable again. It returns the failure (cause) with the
 // outcome appended. No server has committed since the old primary became read-only. It gets its previous semi-sync mode
 // back, because an unreachable replica may yet be promoted, and must then not lack commits.
-func (c *Cluster) takeBack(ctx context.Context, old *server, replicas servers, mode aloneMode, cause error) error {
+func (c *Cluster) takeBack(ctx context.Context, old *server, replicas servers, mode topology.AloneMode, cause error) error {
 	ctx = context.WithoutCancel(ctx)
 	err := old.detach(ctx)
 	if err == nil {
@@ -25,14 +27,14 @@ func (c *Cluster) takeBack(ctx context.Context, old *server, replicas servers, m
 		return fmt.Errorf("%w; see drover mariadb status", errors.Join(cause, err))
 	}
 	replicas.atOnce(func(s *server) {
-		if s.look(ctx) != nil || s.writable {
+		if s.look(ctx) != nil || s.Writable {
 			return
 		}
-		if !s.follows(old) || !s.source.running() {
+		if !s.Follows(old.Address) || !s.Source.Running() {
 			_ = c.repoint(ctx, s, old) // status shows one that does not follow
 		}
-		if mode == notAlone {
-			_ = s.enlist(ctx, old.applied, connectLimit) // its agent tries again
+		if mode == topology.NotAlone {
+			_ = s.enlist(ctx, old.Applied, connectLimit) // its agent tries again
 		}
 	})
 	if err := old.open(ctx, mode); err != nil {
@@ -44,14 +46,14 @@ func (c *Cluster) takeBack(ctx context.Context, old *server, replicas servers, m
 // undoAlone reverts a failed attempt to let the primary p commit without a replica (Cluster.Alone). It returns p to its
 // earlier state (before). Each former semi-sync replica (witnesses) acknowledges again once it has received what p committed
 // in the meantime.
-func undoAlone(ctx context.Context, p *server, before facts, witnesses servers) {
+func undoAlone(ctx context.Context, p *server, before topology.Facts, witnesses servers) {
 	ctx = context.WithoutCancel(ctx)
-	if !before.writable {
+	if !before.Writable {
 		_ = p.shut(ctx) // status shows what is left
 		_ = p.Exec(ctx, "SET GLOBAL event_scheduler=OFF")
 	}
-	_ = p.Exec(ctx, p.Spell("SET GLOBAL rpl_semi_sync_master_enabled=?"), before.semiSync) // its agent does it too
+	_ = p.Exec(ctx, p.Spell("SET GLOBAL rpl_semi_sync_master_enabled=?"), before.SemiSync) // its agent does it too
 	if p.look(ctx) == nil {
-		witnesses.atOnce(func(s *server) { _ = s.enlist(ctx, p.applied, connectLimit) }) // its agent tries again
+		witnesses.atOnce(func(s *server) { _ = s.enlist(ctx, p.Applied, connectLimit) }) // its agent tries again
 	}
 }

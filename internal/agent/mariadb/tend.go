@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
 // A chore is an automatic repair step that the agent can safely take on its own database server. A chore never promotes a
@@ -55,11 +57,11 @@ func (c *Cluster) tend(ctx context.Context) (chore, error) {
 func (c *Cluster) chore() chore {
 	s := c.self
 	switch due, used := c.replicationChore(), s.schedule().On; {
-	case due.do != nil || !s.usable():
+	case due.do != nil || !s.Usable():
 		return due
-	case s.ajar && (s.source.host == "" || s.source.port == c.config.AdminPort):
+	case s.SuperWritable && (s.Source.Host == "" || s.Source.Port == c.config.AdminPort):
 		return chore{message: "is read-only for root again", do: s.shut}
-	case c.seen.runsEvents && !s.writable && s != c.servers.primary():
+	case c.seen.runsEvents && !s.Writable && s != c.servers.primary():
 		return chore{state: "PARKED", message: "is not the primary, and no longer runs events", do: s.parkEvents}
 	case !c.schedulerGuarded(used):
 		return chore{message: "sets how its scheduler starts", do: func(context.Context) error { return c.guardScheduler(used) }}
@@ -70,33 +72,33 @@ func (c *Cluster) chore() chore {
 func (c *Cluster) replicationChore() chore {
 	s, p := c.self, c.servers.writer()
 	switch {
-	case !s.usable():
+	case !s.Usable():
 	case s == c.servers.primary():
 		return c.primaryChore()
-	case s.source.host != "" && s.source.port != c.config.AdminPort: // init has yet to take it over
-	case s.writable && !s.semiSync: // with semi-sync it can't commit, and rejoin deals with it
+	case s.Source.Host != "" && s.Source.Port != c.config.AdminPort: // init has yet to take it over
+	case s.Writable && !s.SemiSync: // with semi-sync it can't commit, and rejoin deals with it
 		return chore{state: "CLOSED", message: "is not the primary, and is read-only again", do: s.shut}
-	case p == nil || s.writable:
-	case s.errant() && c.upkeep.found != nil && !c.servers.needLogsOf(s, c.upkeep.reached):
+	case p == nil || s.Writable:
+	case s.Errant() && c.upkeep.found != nil && !c.servers.needLogsOf(s, c.upkeep.reached):
 		return chore{state: "REPAIRED", message: "has dropped its own FLUSH, ANALYZE or OPTIMIZE from its history", do: func(ctx context.Context) error {
 			found := c.upkeep.found
 			c.upkeep.found = nil // if this fails, the operator runs rejoin
 			return s.dialect.forgetUpkeep(ctx, s, found)
 		}}
-	case c.seen.mismatched && !s.stranded():
+	case c.seen.mismatched && !s.Stranded():
 		return chore{message: "has missed transactions of its primary", do: func(ctx context.Context) error { return servers{s}.strandAhead(ctx, p) }}
-	case s.broken() && s.witness:
+	case s.Broken() && s.Witness:
 		fault := "has stopped applying"
-		if s.uuid != "" && s.errant() {
+		if s.UUID != "" && s.Errant() {
 			fault = "has transactions of its own"
 		}
 		return chore{state: "UNPROVEN", message: fault + ", so a failover can't rely on it", do: func(ctx context.Context) error {
 			return s.setWitness(ctx, false)
 		}}
-	case s.broken():
+	case s.Broken():
 	case s.halfTurned(p):
 		return chore{message: "starts to apply", do: func(ctx context.Context) error { return s.dialect.startApplier(ctx, s) }}
-	case s.follows(p) && s.source.running() && (!s.witness || !s.acking):
+	case s.Follows(p.Address) && s.Source.Running() && (!s.Witness || !s.Acking):
 		return chore{state: "JOINED", message: "has caught up, and acknowledges the commits of " + p.Name, do: func(ctx context.Context) error {
 			return c.enlistSelf(ctx, p, time.Second)
 		}}
@@ -107,7 +109,7 @@ func (c *Cluster) replicationChore() chore {
 			}
 			return errNotNeeded
 		}}
-	case s.source.applying && !s.follows(p) && len(s.own(s.shared(p))) == 0: // it was away during a switchover
+	case s.Source.Applying && !s.Follows(p.Address) && len(s.own(s.shared(p))) == 0: // it was away during a switchover
 		return chore{state: "MOVED", message: "now replicates from " + p.Name, do: func(ctx context.Context) error {
 			if _, err := c.needWriter(ctx); err != nil {
 				return err
@@ -120,16 +122,16 @@ func (c *Cluster) replicationChore() chore {
 
 func (c *Cluster) primaryChore() chore {
 	s := c.self
-	connected := c.servers.where(func(r *server) bool { return r.follows(s) && r.source.applying })
-	switch mode := s.record.alone; {
-	case !s.writable && c.servers.mayReopen(s) == nil:
+	connected := c.servers.where(func(r *server) bool { return r.Follows(s.Address) && r.Source.Applying })
+	switch mode := s.Record.Alone; {
+	case !s.Writable && decide.MayReopen(c.servers.states(), &s.State) == nil:
 		return chore{state: "OPENED", message: "is still the primary, and takes writes again", needsAll: true, do: c.reopen}
-	case !s.writable:
-	case mode == alonePlanned && len(connected) == 0:
-		return chore{state: "ALONE", message: "commits alone until a replica is back", do: func(ctx context.Context) error { return s.markAlone(ctx, alone) }}
-	case mode == alone && s.ackers > 0 && len(c.servers.witnesses(s)) > 0, mode == notAlone && !s.semiSync:
+	case !s.Writable:
+	case mode == topology.AlonePlanned && len(connected) == 0:
+		return chore{state: "ALONE", message: "commits alone until a replica is back", do: func(ctx context.Context) error { return s.markAlone(ctx, topology.Alone) }}
+	case mode == topology.Alone && s.AckerCount > 0 && len(c.servers.witnesses(s)) > 0, mode == topology.NotAlone && !s.SemiSync:
 		return chore{state: "PROTECTED", message: "waits for a replica at each commit again", do: func(ctx context.Context) error { return c.protect(ctx, s) }}
-	case !c.config.AutoFailover && s.record.notes[termsNote] != "" && s.protected() && s.canCommit():
+	case !c.config.AutoFailover && s.Record.Notes[topology.TermsNote] != "" && s.Protected() && s.canCommit():
 		return chore{message: "records that failover is manual", do: func(ctx context.Context) error { return c.endTerms(ctx, s) }}
 	case c.notesDue(s):
 		return chore{message: "records its replicas and events", do: func(ctx context.Context) error { return c.takeNotes(ctx, s) }}
@@ -143,13 +145,13 @@ func (c *Cluster) enlistSelf(ctx context.Context, p *server, limit time.Duration
 	if _, err := c.needWriter(ctx); err != nil {
 		return err
 	}
-	if !p.semiSync && p.record.alone == notAlone {
+	if !p.SemiSync && p.Record.Alone == topology.NotAlone {
 		return fmt.Errorf("%s has semi-sync off: start its agent, or run drover mariadb alone --end", p.Name)
 	}
 	if err := (servers{c.self}).strandAhead(ctx, p); err != nil {
 		return err
 	}
-	if err := c.self.enlist(ctx, p.applied, limit); err != nil {
+	if err := c.self.enlist(ctx, p.Applied, limit); err != nil {
 		return err
 	}
 	_, err := c.self.unstick(ctx, p)

@@ -20,22 +20,22 @@ const quietTime = time.Second
 
 // checkTwoWay returns an error unless s and its source form a master-master pair in which the source takes no writes.
 func (s *server) checkTwoWay(ctx context.Context) error {
-	host := s.source.host
+	host := s.Source.Host
 	replicas, err := s.Column(ctx, s.Spell("Server_id"), s.Spell("SHOW SLAVE HOSTS"))
 	if err != nil {
 		return fmt.Errorf("%s: list its replicas: %w", s.Name, err)
 	}
-	if !s.source.running() || !slices.Contains(replicas, fmt.Sprint(s.source.id)) {
+	if !s.Source.Running() || !slices.Contains(replicas, fmt.Sprint(s.Source.ID)) {
 		return fmt.Errorf("this server replicates from %q: run init --primary there; in a master-master pair, both directions must be running", host)
 	}
-	if s.anonymous { // a late write on the other server could not be found
+	if s.Anonymous { // a late write on the other server could not be found
 		return fmt.Errorf("this master-master pair has no GTIDs: send all writes to %s, then run there: STOP REPLICA; RESET REPLICA ALL", s.Name)
 	}
-	before := s.history
+	before := s.History
 	if err := errors.Join(sleep.For(ctx, quietTime), s.look(ctx)); err != nil {
 		return err
 	}
-	if slices.ContainsFunc(before.Lacks(s.history), func(g gtid.ID) bool { return !s.wrote(g) }) {
+	if slices.ContainsFunc(before.Lacks(s.History), func(g gtid.ID) bool { return !s.Wrote(g) }) {
 		return fmt.Errorf("%s takes writes too: send all writes to %s first", host, s.Name)
 	}
 	return nil
@@ -61,7 +61,7 @@ func (s *server) drainSource(ctx context.Context) error {
 		return time.Since(changed) >= quietTime, nil
 	})
 	if err != nil {
-		return fmt.Errorf("%s: apply the last writes of %s: %w", s.Name, s.source.host, err)
+		return fmt.Errorf("%s: apply the last writes of %s: %w", s.Name, s.Source.Host, err)
 	}
 	if err := s.control(ctx, "stop replication", "STOP SLAVE"); err != nil {
 		return err

@@ -9,11 +9,13 @@ import (
 	"os"
 	"os/exec"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
 // An original is the state of the local server before Init, from which undoInit restores it.
 type original struct {
-	facts
+	topology.Facts
 	files    []savedFile
 	accounts []string // Drover's, as 'user'@'host'
 	socketOn bool     // socketUnit was in use
@@ -56,7 +58,7 @@ func (s *server) droverAccounts(ctx context.Context) ([]string, error) {
 }
 
 func (c *Cluster) original(ctx context.Context) (o *original, err error) {
-	o = &original{facts: c.self.facts, socketOn: c.config.socketActivated(ctx)}
+	o = &original{Facts: c.self.Facts, socketOn: c.config.socketActivated(ctx)}
 	for _, path := range []string{c.config.SettingsFile, c.config.SecretFile, c.config.CheckFile()} {
 		f, err := saveFile(path)
 		if err != nil {
@@ -73,7 +75,7 @@ func (c *Cluster) original(ctx context.Context) (o *original, err error) {
 func (c *Cluster) undoInit(ctx context.Context, o *original, cause error) error {
 	s := c.self
 	c.visit(ctx, s)
-	joined := s.err == nil && (s.source.port != o.source.port && s.source.host != "" || s.claims() && o.record.epoch == 0)
+	joined := s.Err == nil && (s.Source.Port != o.Source.Port && s.Source.Host != "" || s.ClaimsPrimary() && o.Record.Epoch == 0)
 	if o.replaced || joined {
 		return cause
 	}
@@ -119,12 +121,12 @@ func (c *Cluster) restoreOriginal(ctx context.Context, o *original) error {
 // the primary.
 func (c *Cluster) restoreWrites(ctx context.Context, o *original) error {
 	switch s := c.self; {
-	case s.writable == o.writable:
+	case s.Writable == o.Writable:
 		return nil
-	case s.claims() && o.writable:
+	case s.ClaimsPrimary() && o.Writable:
 		return c.lead(ctx)
-	case !s.usable() || !o.writable || s.source.host != "" && s.source.port != c.config.AdminPort:
-		return s.Do(ctx, "set read_only back", "SET GLOBAL read_only=?", !o.writable)
+	case !s.Usable() || !o.Writable || s.Source.Host != "" && s.Source.Port != c.config.AdminPort:
+		return s.Do(ctx, "set read_only back", "SET GLOBAL read_only=?", !o.Writable)
 	}
 	return nil
 }

@@ -47,24 +47,24 @@ type search struct {
 // sinceStop returns a binary log search that selects the transactions written directly on the replica s after the last
 // replicated transaction that it applied.
 func (s *server) sinceStop() search {
-	return search{s, func(g gtid.ID) bool { return g.Server == s.id && g.Seq > s.slavePos.LastSeq(g.Domain) }}
+	return search{s, func(g gtid.ID) bool { return g.Server == s.ID && g.Seq > s.SlavePos.LastSeq(g.Domain) }}
 }
 
 // against returns a search for all transactions written on s that the primary p lacks. They may precede replicated
 // transactions, because without gtid_strict_mode a replica keeps applying after a local write.
 func (s *server) against(p *server) search {
-	return search{s, func(g gtid.ID) bool { return g.Server == s.id && !s.shared(p).Has(g) }}
+	return search{s, func(g gtid.ID) bool { return g.Server == s.ID && !s.shared(p).Has(g) }}
 }
 
 func (s search) last() gtid.List {
-	return slices.DeleteFunc(slices.Clone(s.history), func(g gtid.ID) bool { return !s.stray(g) })
+	return slices.DeleteFunc(slices.Clone(s.History), func(g gtid.ID) bool { return !s.stray(g) })
 }
 
 // upkeep describes the locally written transactions that the search selects, if all are maintenance statements, such as
 // ANALYZE, and the replica's binary logs still hold them all. Otherwise it returns nil.
 func (s search) upkeep(ctx context.Context) *upkeep {
 	files, err := s.Column(ctx, "Log_name", "SHOW BINARY LOGS")
-	if err != nil || s.source.host == "" || len(s.last()) == 0 {
+	if err != nil || s.Source.Host == "" || len(s.last()) == 0 {
 		return nil
 	}
 	for i, file := range slices.Backward(files) {
@@ -90,7 +90,7 @@ func (s search) upkeep(ctx context.Context) *upkeep {
 func (s search) upkeepAfter(ctx context.Context, mark logMark) *upkeep {
 	files, _ := s.Column(ctx, "Log_name", "SHOW BINARY LOGS") // without them, upkeep asks again
 	if i := slices.Index(files, mark.file); i >= 0 {
-		if u, strays := s.read(ctx, files[i:], mark); strays == s.slavePos.Behind(s.last()) {
+		if u, strays := s.read(ctx, files[i:], mark); strays == s.SlavePos.Behind(s.last()) {
 			return u
 		}
 	}
@@ -108,7 +108,7 @@ func (s search) read(ctx context.Context, files []string, from logMark) (u *upke
 	note := func(g gtid.ID) bool {
 		if s.stray(g) {
 			newest[g.Domain] = g
-		} else if g.Server == s.id && g.Seq > earlier[g.Domain].Seq {
+		} else if g.Server == s.ID && g.Seq > earlier[g.Domain].Seq {
 			earlier[g.Domain] = g
 		}
 		return s.stray(g)
@@ -132,7 +132,7 @@ func (s search) read(ctx context.Context, files []string, from logMark) (u *upke
 		}
 		from.offset = firstEvent
 	}
-	u = &upkeep{written: s.written(s.history), last: s.last()}
+	u = &upkeep{written: s.Written(s.History), last: s.last()}
 	for _, g := range u.last {
 		if harmless != strays || newest[g.Domain] != g {
 			return nil, strays

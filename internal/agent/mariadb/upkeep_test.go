@@ -64,7 +64,7 @@ func TestForgivingWaitsForOtherReplicas(t *testing.T) {
 		begin := time.Now()
 		s.survey(ctx)
 		s.servers.forgive(ctx)
-		return fmt.Sprint(s.self.history, " after ", time.Since(begin).Round(time.Second)), nil
+		return fmt.Sprint(s.self.History, " after ", time.Since(begin).Round(time.Second)), nil
 	}, []scenario{
 		{"db2 of 3", "db3 lags, db1 commits, db1 dies, db2 runs FLUSH, db3 catches up after 1s", "0-1-101 after 1s", "db3 follows db1 witness"},
 		{"db2 of 3", "db3 stalls, db1 commits, db1 dies, db2 runs FLUSH", "0-1-101 after 0s", ""},

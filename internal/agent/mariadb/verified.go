@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
 // verified is the note with the results of comparisons. The director's role checks read Differing's ID and Confirmed.
@@ -36,8 +37,8 @@ func excerpt(all []compare.Finding) (first []compare.Finding) {
 	return first
 }
 
-func (r *record) verified() (v verified) {
-	r.notes.get(verifiedNote, &v)
+func verifiedIn(r *topology.Record) (v verified) {
+	r.Notes.Get(topology.VerifiedNote, &v)
 	return v
 }
 
@@ -47,18 +48,18 @@ func (l servers) verified() verified {
 	if best == nil {
 		best = &server{}
 		for _, s := range l.usable() {
-			if s.record.epoch == l.latest().epoch && best.applied.Behind(s.applied) > 0 {
+			if s.Record.Epoch == l.latest().Epoch && best.Applied.Behind(s.Applied) > 0 {
 				best = s
 			}
 		}
 	}
-	return best.record.verified()
+	return verifiedIn(&best.Record)
 }
 
 // differs reports whether s is known to have wrong data. That is void once such a server has become the primary.
 func (l servers) differs(s *server) bool {
 	all := l.verified().Differing
-	_, void := all[l.latest().name]
+	_, void := all[l.latest().Name]
 	return all[s.Name].Confirmed && !void
 }
 
@@ -122,7 +123,7 @@ func (c *Comparison) gap() string {
 // updateVerified changes the note under the advisory lock of p, if that is still the primary of the epoch.
 func (c *Cluster) updateVerified(ctx context.Context, p *server, epoch uint64, change func(*verified)) error {
 	c.visit(ctx, p)
-	if p.err == nil {
+	if p.Err == nil {
 		if err := (servers{p}).lock(ctx, lockWait); err != nil {
 			return err
 		}
@@ -131,23 +132,23 @@ func (c *Cluster) updateVerified(ctx context.Context, p *server, epoch uint64, c
 	if !p.leads(epoch) {
 		return cmp.Or(p.look(ctx), errPrimaryMoved)
 	}
-	v := p.record.verified()
-	before := encode(v)
-	if change(&v); encode(v) == before {
+	v := verifiedIn(&p.Record)
+	before := topology.EncodeNote(v)
+	if change(&v); topology.EncodeNote(v) == before {
 		return nil
 	}
 	if !p.canCommit() {
 		return fmt.Errorf("%s can't store the result, because no replica acknowledges: see drover mariadb status", p.Name)
 	}
-	return c.writeNote(ctx, p, verifiedNote, v)
+	return c.writeNote(ctx, p, topology.VerifiedNote, v)
 }
 
 // clearDifference records that the local server is a fresh clone of p.
 func (c *Cluster) clearDifference(ctx context.Context, p *server) error {
-	if _, marked := p.record.verified().Differing[c.self.Name]; !marked {
+	if _, marked := verifiedIn(&p.Record).Differing[c.self.Name]; !marked {
 		return nil
 	}
-	err := c.updateVerified(ctx, p, p.record.epoch, func(v *verified) {
+	err := c.updateVerified(ctx, p, p.Record.Epoch, func(v *verified) {
 		delete(v.Differing, c.self.Name)
 		for name, d := range maps.Clone(v.Differing) { // the operator has decided for the primary's data
 			d.Confirmed = d.Confirmed || d.From == p.Name
@@ -173,7 +174,7 @@ func (v *verified) cure(name, primary string) string {
 
 // verifyProblems returns the known differences, and says if the scheduled comparisons keep failing.
 func (c *Cluster) verifyProblems() (list []Problem) {
-	v, primary := c.servers.verified(), c.servers.latest().name
+	v, primary := c.servers.verified(), c.servers.latest().Name
 	for _, s := range c.servers.usable() {
 		if d, marked := v.Differing[s.Name]; marked {
 			list = append(list, problem(s.Name, "DIFFERS", v.cure(s.Name, primary), "differs from %s: %s", d.From, compare.Summarize(d.Findings, d.Total))...)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
@@ -70,7 +71,7 @@ func (c *Cluster) Verify(ctx context.Context, o VerifyOptions) (Comparison, erro
 	if err := c.checkTables(ctx, p, o.Tables); err != nil {
 		return Comparison{}, err
 	}
-	epoch := p.record.epoch
+	epoch := p.Record.Epoch
 	skipped := map[glob.Pattern]bool{}
 	live, err := c.compareLive(ctx, p, o, skipped)
 	if err != nil {
@@ -111,7 +112,7 @@ func (c *Cluster) checkTables(ctx context.Context, p *server, patterns []glob.Pa
 }
 
 func compared(s *server, r *compare.Replica) ComparedReplica {
-	result := ComparedReplica{Name: s.Name, Differences: r.Differences, Unchecked: r.Unchecked, Reworded: r.Reworded, id: s.id}
+	result := ComparedReplica{Name: s.Name, Differences: r.Differences, Unchecked: r.Unchecked, Reworded: r.Reworded, id: s.ID}
 	if r.Err != nil {
 		result.Error, result.left = oneLine(r.Err), !errors.Is(r.Err, compare.ErrLagging)
 	}
@@ -134,7 +135,7 @@ func (c *Cluster) compareLive(ctx context.Context, p *server, o VerifyOptions, s
 	var sessions servers
 	defer func() { sessions.atOnce(func(s *server) { s.drop(errNotAsked) }) }()
 	open := func(s *server) (*session.Session, error) {
-		second := &server{Member: s.Member}
+		second := &server{State: topology.State{Member: s.Member}}
 		if err := c.connect(ctx, second); err != nil {
 			return nil, err
 		}
@@ -162,9 +163,9 @@ func (c *Cluster) compareLive(ctx context.Context, p *server, o VerifyOptions, s
 // checkApplies returns why the replica s does not apply the transactions of p, or nil. It may be reconnecting.
 func (s *server) checkApplies(p *server) error {
 	switch {
-	case s.err != nil:
-		return errors.New(session.Brief(s.err))
-	case !s.usable() || !s.follows(p) || !s.source.applying:
+	case s.Err != nil:
+		return errors.New(session.Brief(s.Err))
+	case !s.Usable() || !s.Follows(p.Address) || !s.Source.Applying:
 		return fmt.Errorf("it does not replicate from %s", p.Name)
 	}
 	return nil
@@ -174,7 +175,7 @@ func (s *server) checkApplies(p *server) error {
 func (c *Cluster) scope(ctx context.Context, l servers) (compare.Scope, error) {
 	login, err := c.self.One(ctx, "SELECT CURRENT_USER() name")
 	return compare.Scope{
-		MySQL: c.self.uuid != "", Schemas: session.UserSchemas, Login: login["name"], Start: time.Now(), Skip: c.config.skips,
+		MySQL: c.self.UUID != "", Schemas: session.UserSchemas, Login: login["name"], Start: time.Now(), Skip: c.config.skips,
 		Mixed: slices.ContainsFunc(l, func(s *server) bool { return s.Version.Series() != l[0].Version.Series() }),
 	}, err
 }

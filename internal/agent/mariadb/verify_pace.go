@@ -32,14 +32,14 @@ type pacer struct {
 }
 
 func newPacer(p *server) *pacer {
-	return &pacer{primary: p, epoch: p.record.epoch, working: time.Now(), period: time.Now(), position: p.applied}
+	return &pacer{primary: p, epoch: p.Record.Epoch, working: time.Now(), period: time.Now(), position: p.Applied}
 }
 
 func (p *pacer) rest(ctx context.Context, pause time.Duration) error {
-	commits, passed := p.position.Behind(p.primary.applied), time.Since(p.period)
+	commits, passed := p.position.Behind(p.primary.Applied), time.Since(p.period)
 	busy := float64(commits) > idleRate*max(passed.Seconds(), 1)
 	if passed >= time.Second {
-		p.busy, p.period, p.position = busy, time.Now(), p.primary.applied
+		p.busy, p.period, p.position = busy, time.Now(), p.primary.Applied
 	}
 	worked := time.Since(p.working)
 	if worked < minWork && pause == 0 {
@@ -62,11 +62,11 @@ func (p *pacer) catchUp(ctx context.Context, s *server, limit time.Duration) err
 	}
 	for deadline := time.Now().Add(limit); ; {
 		begin := time.Now()
-		s.awaitPosition(ctx, p.primary.applied, min(time.Until(deadline), time.Second))
+		s.awaitPosition(ctx, p.primary.Applied, min(time.Until(deadline), time.Second))
 		p.working = p.working.Add(time.Since(begin))
 		_ = s.look(ctx) // checkApplies reports it
 		// s.applied includes a transaction that is logged, but not visible yet.
-		if err := s.checkApplies(p.primary); err != nil || s.slavePos.Behind(p.primary.applied) == 0 {
+		if err := s.checkApplies(p.primary); err != nil || s.SlavePos.Behind(p.primary.Applied) == 0 {
 			return err
 		}
 		if time.Until(deadline) <= 0 {
@@ -86,4 +86,4 @@ func (s *server) awaitPosition(ctx context.Context, position gtid.List, limit ti
 }
 
 // leads reports whether s is still the writable primary of an epoch.
-func (s *server) leads(epoch uint64) bool { return s.writable && s.record.epoch == epoch }
+func (s *server) leads(epoch uint64) bool { return s.Writable && s.Record.Epoch == epoch }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/text/glob"
@@ -30,10 +31,10 @@ var cartsDiffer = []compare.Finding{{Object: compare.Object{Kind: "table", Datab
 // markDiffering stores on all servers that m differs.
 func markDiffering(confirmed bool) func(*mock) {
 	return func(m *mock) {
-		v := verified{Differing: map[string]difference{m.Name: {m.id, "db1", confirmed, cartsDiffer, 1}}}
-		maps.Copy(v.Differing, m.record.verified().Differing)
+		v := verified{Differing: map[string]difference{m.Name: {m.ID, "db1", confirmed, cartsDiffer, 1}}}
+		maps.Copy(v.Differing, verifiedIn(&m.Record).Differing)
 		for _, each := range m.site.mocks {
-			each.note(verifiedNote, encode(v))
+			each.note(topology.VerifiedNote, topology.EncodeNote(v))
 		}
 	}
 }
@@ -182,7 +183,7 @@ func TestPacer(t *testing.T) {
 			{"idle again", 0, 1000 * ms, 0, 0},
 		} {
 			commits += step.commits
-			p.primary.applied = gtid.List{{Seq: commits}}
+			p.primary.Applied = gtid.List{{Seq: commits}}
 			time.Sleep(step.work)
 			begin := time.Now()
 			if must.NoError(t, p.rest(t.Context(), step.atLeast)); time.Since(begin) != step.want {

@@ -3,10 +3,10 @@ package mariadb
 import (
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/access"
 	"github.com/drover-lvs/drover/internal/cluster/arbiter"
-	"github.com/drover-lvs/drover/internal/cluster/census"
 	"github.com/drover-lvs/drover/internal/cluster/store"
 )
 
@@ -24,60 +24,36 @@ type countedTally struct {
 }
 
 // view combines the state of the servers l, of which self is the local one, with the roster and the store's keys.
-func (q *quorum) view(config *Config, l servers, self *server, s store.State) *view {
+func (q *quorum) view(config *Config, l servers, self *server, s store.State) *decide.View {
 	roster := q.session.Roster()
 	if q.counted.store != s.Version || q.counted.roster != roster.Serial {
 		q.counted = countedTally{q.Tally(s), s.Version, roster.Serial}
 	}
-	v := &view{
-		config: config, servers: l, self: self, away: s.Err != nil, tally: q.counted.Tally,
-		arbiters: l.arbiters(roster.Machines), paused: roster.Paused,
+	v := &decide.View{
+		Limit: config.FailoverLimit, NeverAlone: config.NeverAlone, Servers: l.states(), Self: &self.State, StoreDown: s.Err != nil, Tally: q.counted.Tally,
+		Arbiters: decide.Arbiters(l.states(), roster.Machines), Paused: roster.Paused,
 	}
-	v.tooFew = len(v.arbiters) < 3 || len(roster.Endpoints) == 0 && voters(roster.Machines) < 3
+	v.TooFewMachines = len(v.Arbiters) < 3 || len(roster.Endpoints) == 0 && voters(roster.Machines) < 3
 	for _, m := range roster.Machines {
 		if !access.MayFailOver(roster, m) && l.at(m.Address.Addr().String()) != nil {
-			v.lacksRole = m.Name
+			v.LacksRole = m.Name
 		}
 	}
 	if lease := s.Find(q.Prefix() + leaseKey); lease.Version != 0 {
-		v.holder = "another machine"
+		v.LeaseHolder = "another machine"
 		if holder, err := l.named(string(lease.Data)); err == nil {
-			v.holder = holder.Name
+			v.LeaseHolder = holder.Name
 		}
 	}
 	for _, value := range s.Values {
 		if strings.HasPrefix(value.Key, q.Prefix()+recentKey) {
-			v.recent++
+			v.RecentFailovers++
 		}
 	}
 	for _, each := range l.usable() {
-		v.recent = max(v.recent, len(each.record.recentFailovers(config.FailoverLimit.Period)))
+		v.RecentFailovers = max(v.RecentFailovers, len(each.Record.RecentFailovers(config.FailoverLimit.Period)))
 	}
 	return v
-}
-
-// quorumRisk returns why losing the machine of the primary p would prevent a failover, or "".
-func quorumRisk(c *census.Census, p *server, arbiters []string) string {
-	survives := func(id string) bool {
-		m, _ := c.Roster.Find(id)
-		_, present := c.Seen.Present[id]
-		return present && m.Address.Addr() != p.Address
-	}
-	seats, left := 0, 0
-	for _, m := range c.Roster.Machines {
-		if seat, ok := c.Seat(m); ok && !seat.Learner {
-			if seats++; survives(m.ID) {
-				left++
-			}
-		}
-	}
-	switch {
-	case len(c.Roster.Endpoints) == 0 && (2*left <= seats || seats < 3):
-		return "too few of etcd's voters are there"
-	case !arbiter.Majority(arbiters, survives):
-		return "too few of the directors, witnesses and database servers are there"
-	}
-	return ""
 }
 
 func voters(machines []cluster.Machine) (n int) {

@@ -32,7 +32,7 @@ func TestThreeMachinesMustVote(t *testing.T) {
 			{"three voters", func() { seat(3) }, false},
 		} {
 			step.change()
-			if got := q.view(&Config{}, l, l[0], store.State{}).tooFew; got != step.tooFew {
+			if got := q.view(&Config{}, l, l[0], store.State{}).TooFewMachines; got != step.tooFew {
 				t.Errorf("%s: too few is %t", step.name, got)
 			}
 		}
@@ -40,13 +40,13 @@ func TestThreeMachinesMustVote(t *testing.T) {
 }
 
 func TestStatusNamesServerWithoutTheRole(t *testing.T) {
-	machines, l := clustertest.New(t), ready(2, 0).servers
+	machines, l := clustertest.New(t), withoutSessions(ready(2, 0).Servers)
 	machines.AddAt("db1", l[0].Address, cluster.Server)
 	machines.AddAt("db2", l[1].Address, cluster.Database)
 	machines.Add("web", cluster.Server)
 	v := new(Cluster).quorumOver(machines.Director()).view(&Config{}, l, l[0], store.State{})
-	v.tooFew = false
-	if why, _ := v.readiness(); why != "db1 lacks the role database" {
+	v.TooFewMachines = false
+	if why, _ := v.Readiness(); why != "db1 lacks the role database" {
 		t.Errorf("got %q", why)
 	}
 }
