@@ -81,7 +81,7 @@ func (c *Cluster) grantAll(ctx context.Context) error {
 
 // CreateAccounts lets all configured servers log in to the local one. Unlike Init, it needs no other server.
 func (c *Cluster) CreateAccounts(ctx context.Context) error {
-	c.visit(ctx, c.self)
+	c.probe(ctx, c.self)
 	if err := c.lockSelf(ctx); err != nil {
 		return err
 	}

@@ -131,7 +131,7 @@ func (c *Cluster) observeAckers(ctx context.Context, p *server) (topology.Ackers
 		return next, nil
 	}
 	// One of our replicas may have turned semi-sync on since its facts were read.
-	c.servers.usable().without(p).atOnce(func(s *server) { _ = s.look(ctx) }) // the error is in s.err
+	c.servers.usable().without(p).inParallel(func(s *server) { _ = s.refresh(ctx) }) // the error is in s.Err
 	return c.servers.nextAckers(last, a), nil
 }
 

@@ -60,7 +60,7 @@ func TestOwnReplicaIsKnownByItsName(t *testing.T) {
 func TestMemberWithAnotherAccount(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
 		s.mocks[0].strangers = result("user", "repl", "host", "127.0.1.1:40000")
-		s.survey(ctx)
+		s.probeAll(ctx)
 		a, err := s.observeAckers(ctx, s.self)
 		return a.Strangers, err
 	}, []scenario{

@@ -28,9 +28,9 @@ func (p *pilot) act(ctx context.Context, a decide.Action, v *decide.View) error 
 		return p.rejoin(ctx, c, v)
 	}
 	// A silent server would delay the survey, and the arbiters' votes stand in for its answer.
-	c.servers.atOnce(func(s *server) {
+	c.servers.inParallel(func(s *server) {
 		if seen := v.Servers.At(s.Address.String()); seen.Err == nil {
-			c.visit(ctx, s)
+			c.probe(ctx, s)
 		}
 	})
 	locked := servers{c.self}.usable()
@@ -68,7 +68,7 @@ func (c *Cluster) aloneByVote(ctx context.Context) error {
 	if err := decide.Superseded(c.servers.states(), &p.State); err != nil {
 		return err
 	}
-	if err := c.recordAlone(ctx, p); err != nil {
+	if err := c.voteAlone(ctx, p); err != nil {
 		return err
 	}
 	if err := c.servers.strandAhead(ctx, p); err != nil {
@@ -77,26 +77,26 @@ func (c *Cluster) aloneByVote(ctx context.Context) error {
 	return c.goAlone(ctx, p, false)
 }
 
-// recordAlone returns nil once the arbiters have voted that the primary p may commit alone.
-func (c *Cluster) recordAlone(ctx context.Context, p *server) error {
+// voteAlone returns nil once the arbiters have voted that the primary p may commit alone.
+func (c *Cluster) voteAlone(ctx context.Context, p *server) error {
 	if p.Record.Alone != topology.NotAlone {
 		if err := c.announce(ctx, p, arbiter.Alone); err != nil {
 			return err
 		}
 	}
-	return c.ask(ctx, &p.Record, arbiter.Alone)
+	return c.requestVote(ctx, &p.Record, arbiter.Alone)
 }
 
 // failover replaces the primary while it holds the lease, and counts that against the limit.
 func (p *pilot) failover(ctx context.Context, c *Cluster, v *decide.View) error {
-	if err := p.lease.take(ctx); err != nil {
+	if err := p.lease.acquire(ctx); err != nil {
 		return err
 	}
 	c.Unused, c.automatic = p.unused(), true
 	move, err := c.Failover(ctx, Operator{})
-	p.lease.giveBack(ctx, store.State{})
+	p.lease.release(ctx, store.State{})
 	if err != nil || !move.Changed {
-		p.watch.SinceCommit = 0
+		p.stopwatch.SinceCommit = 0
 		return err
 	}
 	if move.From == move.To {
@@ -129,7 +129,7 @@ func (p *pilot) rejoin(ctx context.Context, c *Cluster, v *decide.View) error {
 		return err
 	}
 	defer done()
-	c.survey(ctx)
+	c.probeAll(ctx)
 	if w := c.servers.writer(); w == nil || !decide.MustRejoin(&c.self.State, &w.State) {
 		return errNotNeeded
 	}

@@ -19,7 +19,7 @@ func TestPollsTakeFewRoundTrips(t *testing.T) {
 		var trips []int32
 		for range 2 {
 			trips = nil
-			for _, poll := range []func(context.Context){s.survey, s.inspect, s.inspectSelf, func(ctx context.Context) { _ = h.beat(ctx, db, beatEvery) }} {
+			for _, poll := range []func(context.Context){s.probeAll, s.inspect, s.inspectSelf, func(ctx context.Context) { _ = h.beat(ctx, db, beatEvery) }} {
 				s.trips.Store(0)
 				poll(ctx)
 				trips = append(trips, s.trips.Load())
@@ -35,7 +35,7 @@ func TestPollsTakeFewRoundTrips(t *testing.T) {
 func TestBatchAnswersOnlyWhatIsAsked(t *testing.T) {
 	const version, lock, free, count = "SELECT @@version", "SELECT GET_LOCK", "SELECT IS_FREE_LOCK", "SELECT COUNT(*) n"
 	play(t, func(ctx context.Context, s *site) (got any, _ error) {
-		s.survey(ctx)
+		s.probeAll(ctx)
 		var last []sqlconn.Query
 		for _, poll := range [][]string{{version, free, count}, {version, free, count}, {version, lock, count}, {version, lock, count, free}} {
 			s.trips.Store(0)

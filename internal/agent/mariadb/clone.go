@@ -61,7 +61,7 @@ func (c *Cluster) stageClone(ctx context.Context, p *server, copied *clone.Copy,
 	s := c.self
 
 	var old *clone.OldData
-	err := c.beside(ctx, p, func() error {
+	err := c.whileUnlocked(ctx, p, func() error {
 		if err := c.cloner().Fetch(ctx, c.cloneServer(p), copied); err != nil {
 			return err
 		}
@@ -113,12 +113,12 @@ func (mariaDB) parkLoadedEvents(ctx context.Context, s *server) error {
 	return s.Do(ctx, "disable the events", "UPDATE mysql.event SET status='SLAVESIDE_DISABLED' WHERE status='ENABLED'")
 }
 
-// beside runs a long job without holding the local server's advisory lock, so that the job does not block a failover. The
+// whileUnlocked runs a long job without holding the local server's advisory lock, so that the job does not block a failover. The
 // server keeps replicating, and beside locks it again afterwards. If beside succeeds, p is still the primary, and its
 // commits don't wait for the local server's acknowledgement.
-func (c *Cluster) beside(ctx context.Context, p *server, job func() error) error {
+func (c *Cluster) whileUnlocked(ctx context.Context, p *server, job func() error) error {
 	s, epoch := c.self, p.Record.Epoch
-	saved := s.own(s.shared(p))
+	saved := s.extraGTIDs(s.sharedHistory(p))
 	unchanged := func() error {
 		now, err := c.needWriter(ctx)
 		switch {
@@ -126,13 +126,13 @@ func (c *Cluster) beside(ctx context.Context, p *server, job func() error) error
 			return err
 		case now != p || p.Record.Epoch != epoch:
 			return errors.New("the primary has moved during the copy")
-		case len(saved.Lacks(s.own(s.shared(p)))) > 0:
+		case len(saved.Lacks(s.extraGTIDs(s.sharedHistory(p)))) > 0:
 			return fmt.Errorf("somebody has written on %s during the copy", s.Name)
 		}
 		return nil
 	}
 	if c.lastReplica(p) && !c.soleWitness(p) { // writes are waiting already, and may hold table locks
-		if err := c.keepWriting(ctx, p); err != nil {
+		if err := c.commitAloneMeanwhile(ctx, p); err != nil {
 			return err
 		}
 	}
@@ -142,14 +142,14 @@ func (c *Cluster) beside(ctx context.Context, p *server, job func() error) error
 	if err := job(); err != nil {
 		return err
 	}
-	c.survey(ctx)
+	c.probeAll(ctx)
 	if err := c.lockSelf(ctx); err != nil {
 		return err
 	}
 	if err := unchanged(); err != nil || !c.lastReplica(p) {
 		return err
 	}
-	if err := c.keepWriting(ctx, p); err != nil {
+	if err := c.commitAloneMeanwhile(ctx, p); err != nil {
 		return err
 	}
 	return unchanged()
@@ -167,7 +167,7 @@ func (s *server) forgetHistory(ctx context.Context) error {
 	for _, id := range readers {
 		_ = s.Exec(ctx, "KILL CONNECTION "+id) // it may have left by itself
 	}
-	return s.write(ctx, "reset the binary log", s.Spell("CREATE DATABASE IF NOT EXISTS "+session.CloningMark+"; SET GLOBAL rpl_semi_sync_master_enabled=0; RESET MASTER"))
+	return s.writeLocal(ctx, "reset the binary log", s.Spell("CREATE DATABASE IF NOT EXISTS "+session.CloningMark+"; SET GLOBAL rpl_semi_sync_master_enabled=0; RESET MASTER"))
 }
 
 func (mariaDB) setHistory(ctx context.Context, s *server, history, position gtid.List) error {
@@ -207,7 +207,7 @@ func (c *Cluster) openMemoryTables(ctx context.Context) error {
 	}
 
 	c.cloneServer(c.self).OpenMemoryTables(ctx)
-	return c.self.look(ctx)
+	return c.self.refresh(ctx)
 }
 
 // lostMemoryRows reports whether replication has failed on a server that has MEMORY tables. A restart empties those tables,

@@ -16,7 +16,7 @@ func (c *Cluster) undoClone(ctx context.Context) (string, error) {
 	}
 
 	s := c.self
-	c.visit(ctx, s)
+	c.probe(ctx, s)
 	if err := c.lockSelf(ctx); err != nil {
 		return "", err
 	}
@@ -48,7 +48,7 @@ func (c *Cluster) undoClone(ctx context.Context) (string, error) {
 		return outcome + ", but replicates only after a clone", nil
 	}
 
-	c.survey(ctx)
+	c.probeAll(ctx)
 	if p := c.servers.writer(); p != nil && p.ID == old.SourceID {
 		if err := c.follow(ctx, p); err != nil {
 			outcome += ", but: " + err.Error()

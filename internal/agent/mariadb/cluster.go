@@ -54,7 +54,7 @@ func Open(config Config, meter *progress.Meter) (*Cluster, error) {
 	return c, nil
 }
 
-var errNotAsked = errors.New("not connected")
+var errNotConnected = errors.New("not connected")
 
 func newCluster(config Config, meter *progress.Meter) (*Cluster, error) {
 	self, err := config.self()
@@ -75,13 +75,13 @@ func newCluster(config Config, meter *progress.Meter) (*Cluster, error) {
 // Close ends all sessions, and so releases their locks.
 func (c *Cluster) Close() {
 	for _, s := range c.servers {
-		s.drop(errNotAsked)
+		s.markDown(errNotConnected)
 	}
 	c.closeQuorum()
 }
 
-// drop closes the SQL session with s and forgets the server's state. The server then counts as down, with the given error.
-func (s *server) drop(why error) {
+// markDown closes the SQL session with s and forgets the server's state. The server then counts as down, with the given error.
+func (s *server) markDown(why error) {
 	if s.Session != nil {
 		s.Close()
 	}
@@ -121,9 +121,9 @@ func (c *Cluster) login(ctx context.Context, m Member) (*session.Session, error)
 	return s, err
 }
 
-// aside runs job in a second session with s. So if a commit hangs in job, the first session can still end and release the
+// withSession runs job in a second session with s. So if a commit hangs in job, the first session can still end and release the
 // server's advisory lock.
-func (c *Cluster) aside(ctx context.Context, s *server, job func(*server) error) error {
+func (c *Cluster) withSession(ctx context.Context, s *server, job func(*server) error) error {
 	second, err := c.connectAgain(ctx, s)
 	if err != nil {
 		return err
@@ -148,19 +148,19 @@ func (c *Cluster) connectAgain(ctx context.Context, s *server) (*server, error) 
 	return second, nil
 }
 
-// visit rereads the state of the server s (s.facts), and reconnects if its session has failed. An error is left in s.err.
-func (c *Cluster) visit(ctx context.Context, s *server) {
-	if s.look(ctx) != nil {
-		s.drop(s.Err)
+// probe rereads the state of the server s (s.Facts), and reconnects if its session has failed. An error is left in s.Err.
+func (c *Cluster) probe(ctx context.Context, s *server) {
+	if s.refresh(ctx) != nil {
+		s.markDown(s.Err)
 		s.Err = c.connect(ctx, s)
-		_ = s.look(ctx) // the error is in s.err
+		_ = s.refresh(ctx) // the error is in s.Err
 	}
 }
 
-// survey rereads the state of all servers (server.facts) in parallel, and reconnects where a session has failed.
-func (c *Cluster) survey(ctx context.Context) {
-	c.servers.atOnce(func(s *server) { c.visit(ctx, s) })
-	_ = c.refuseMixed() // the error is in s.err
+// probeAll rereads the state of all servers (server.Facts) in parallel, and reconnects where a session has failed.
+func (c *Cluster) probeAll(ctx context.Context) {
+	c.servers.inParallel(func(s *server) { c.probe(ctx, s) })
+	_ = c.refuseMixed() // the error is in s.Err
 }
 
 // needSelf returns an error with advice if the local server can't be used, and nil if it answers.
@@ -173,7 +173,7 @@ func (c *Cluster) needSelf() error {
 		return fmt.Errorf("clients use up max_connections, and Drover can't log in on port %d: close some connections", c.config.AdminPort)
 	}
 	if session.IsRefusal(err) {
-		return c.unseen(c.self, err)
+		return c.refusalError(c.self, err)
 	}
 	return fmt.Errorf("can't reach %s at %s (%s): start it first", c.Flavor(), c.config.Socket, session.Brief(err))
 }

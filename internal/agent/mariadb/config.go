@@ -7,7 +7,7 @@
 //   - The record is the replicated row of drover.state, which names the primary and its epoch.
 //   - A note is a row of drover.notes, with facts that a failover needs.
 //   - A term is a time in which one primary waits for a replica. With failover auto, the cluster's arbiters vote on its end.
-//   - A server's facts are its replication state, as server.look last read it.
+//   - A server's facts are its replication state, as server.refresh last read it.
 package mariadb
 
 import (

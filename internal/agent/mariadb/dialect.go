@@ -77,7 +77,7 @@ type binlogDialect interface {
 	findUpkeep(ctx context.Context, s, p *server, mark logMark) *upkeep
 	// forgetUpkeep removes u from the history of the locked replica s, and keeps its relay log.
 	forgetUpkeep(ctx context.Context, s *server, u *upkeep) error
-	// setHistory empties the binary log of s, sets its position, and drops the database cloningMark.
+	// setHistory empties the binary log of s, sets its position, and drops the database session.CloningMark.
 	setHistory(ctx context.Context, s *server, history, position gtid.List) error
 }
 
@@ -105,13 +105,13 @@ func (mariaDB) confirmsAtShutdown() bool { return false }
 // override has nothing to do, because read_only does not apply to Drover's account.
 func (mariaDB) override(_ context.Context, _ *server, job func() error) error { return job() }
 
-// control runs fixed statements that are written for MariaDB, as do does.
+// control runs fixed statements that are written for MariaDB, as Do does.
 func (s *server) control(ctx context.Context, step, statements string, args ...any) error {
 	return s.Do(ctx, step, s.Spell(statements), args...)
 }
 
-// write runs statements that change data on this server only, even if it is read-only.
-func (s *server) write(ctx context.Context, step, statements string, args ...any) error {
+// writeLocal runs statements that change data on this server only, even if it is read-only.
+func (s *server) writeLocal(ctx context.Context, step, statements string, args ...any) error {
 	return s.dialect.override(ctx, s, func() error { return s.Do(ctx, step, statements, args...) })
 }
 
@@ -131,7 +131,7 @@ func (c *Cluster) refuseMixed() (err error) {
 		if s.Err == nil && c.self.Err == nil && s.Version.Flavor != c.self.Version.Flavor {
 			err = session.UnsupportedError{Err: fmt.Errorf("%s runs %s and %s runs %s: all servers need the same one",
 				s.Name, s.Version.Flavor, c.self.Name, c.self.Version.Flavor)}
-			s.drop(err)
+			s.markDown(err)
 		}
 	}
 	return err

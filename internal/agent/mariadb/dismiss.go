@@ -23,7 +23,7 @@ func (c *Cluster) dismiss(ctx context.Context) error {
 		return fmt.Errorf("%s: list its replicas: %w", s.Name, err)
 	}
 	for _, host := range c.servers.states().Unlisted(topology.Ackers{Servers: a.accounts}) {
-		if err := s.write(ctx, "shut out "+host, "DROP USER IF EXISTS ?@?, ?@?", replicaAccount, host, adminAccount, host); err != nil {
+		if err := s.writeLocal(ctx, "shut out "+host, "DROP USER IF EXISTS ?@?, ?@?", replicaAccount, host, adminAccount, host); err != nil {
 			return err
 		}
 		s.dropAdmin(ctx, &a, host)
@@ -63,7 +63,7 @@ func (c *Cluster) renewAckers(ctx context.Context, p *server) error {
 		return fmt.Errorf("%s: shut out the servers that drover.conf does not list: %w", p.Name, err)
 	}
 	var last topology.Ackers
-	if err := p.look(ctx); err != nil || !p.canCommit() || !p.Record.Notes.Get(topology.AckersNote, &last) {
+	if err := p.refresh(ctx); err != nil || !p.canCommit() || !p.Record.Notes.Get(topology.AckersNote, &last) {
 		return err // its agent writes the note when it can
 	}
 	last.Strangers = slices.DeleteFunc(last.Strangers, func(name string) bool {

@@ -21,7 +21,7 @@ const (
 // whose Changed is false.
 func (c *Cluster) Failover(ctx context.Context, e Election) (Move, error) {
 	begin := time.Now()
-	c.surveyWitnesses(ctx)
+	c.probeForFailover(ctx)
 	if err := c.lockAll(ctx); err != nil {
 		return Move{}, err
 	}
@@ -29,56 +29,56 @@ func (c *Cluster) Failover(ctx context.Context, e Election) (Move, error) {
 	if p := c.servers.writer(); p != nil {
 		probe, cancel := context.WithTimeout(ctx, commitLimit)
 		defer cancel()
-		switch err := c.aside(probe, p, func(p *server) error { return p.replicate(probe, "commit", advanceHeartbeat, 1) }); {
+		switch err := c.withSession(probe, p, func(p *server) error { return p.writeLogged(probe, "commit", advanceHeartbeat, 1) }); {
 		case err == nil:
-			return c.finish(ctx, p)
+			return c.finishPromotion(ctx, p)
 		case session.IsRefusal(err):
-			return Move{}, c.unseen(p, err)
+			return Move{}, c.refusalError(p, err)
 		}
 		if err := c.servers.strandAhead(ctx, p); err != nil && p.Err == nil {
 			return Move{}, err
 		}
-		p.drop(decide.ErrCantCommit)
+		p.markDown(decide.ErrCantCommit)
 	}
-	move, err := c.replace(ctx, e, begin)
+	move, err := c.replacePrimary(ctx, e, begin)
 	if err != nil {
 		return Move{}, err
 	}
-	return c.passOn(ctx, e, move, begin)
+	return c.switchToUsed(ctx, e, move, begin)
 }
 
-// surveyWitnesses rereads the state of all servers. Once all but one have answered as semi-sync replicas (witnesses), it
+// probeForFailover rereads the state of all servers. Once all but one have answered as semi-sync replicas (witnesses), it
 // waits only a short time (primaryTimeout) for the remaining server, the primary. Safety does not depend on a dead primary's
 // answer.
-func (c *Cluster) surveyWitnesses(ctx context.Context) {
+func (c *Cluster) probeForFailover(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var witnesses atomic.Int32
-	c.servers.atOnce(func(s *server) {
-		c.visit(ctx, s)
+	c.servers.inParallel(func(s *server) {
+		c.probe(ctx, s)
 		if s.Witness && int(witnesses.Add(1)) == len(c.servers)-1 {
 			time.AfterFunc(primaryTimeout, cancel)
 		}
 	})
 }
 
-// replace fences the old primary and promotes the election's winner. If no server wins, the replicas reconnect to the
+// replacePrimary fences the old primary and promotes the election's winner. If no server wins, the replicas reconnect to the
 // old primary.
-func (c *Cluster) replace(ctx context.Context, e Election, begin time.Time) (Move, error) {
+func (c *Cluster) replacePrimary(ctx context.Context, e Election, begin time.Time) (Move, error) {
 	listening := c.servers.usable().where(func(s *server) bool { return s.Source.Host != "" && s.Source.IO != "No" })
-	if err := c.rehearse(ctx, e, listening); err != nil {
+	if err := c.trialElection(ctx, e, listening); err != nil {
 		return Move{}, err
 	}
-	listening.atOnce(func(s *server) { s.fence(ctx) })
-	next, risks, err := c.prepare(ctx, e)
+	listening.inParallel(func(s *server) { s.fence(ctx) })
+	next, risks, err := c.electAndApply(ctx, e)
 	if err == nil {
 		err = c.checkLimit(next)
 	}
 	if err == nil {
-		risks, err = c.consent(ctx, e, next, &next.Record, risks)
+		risks, err = c.voteToReplace(ctx, e, next, &next.Record, risks)
 	}
 	if err != nil {
-		listening.where(func(s *server) bool { return s.Source.Applying }).atOnce(func(s *server) {
+		listening.where(func(s *server) bool { return s.Source.Applying }).inParallel(func(s *server) {
 			_ = s.Exec(context.WithoutCancel(ctx), s.Spell("START SLAVE IO_THREAD")) // status shows one that stays stopped
 		})
 		return Move{}, err
@@ -90,18 +90,18 @@ func (c *Cluster) replace(ctx context.Context, e Election, begin time.Time) (Mov
 	}
 	move.Risks, move.Seconds = risks, time.Since(begin).Seconds()
 	c.uncounted = c.countFailover(ctx, next, move)
-	c.handOnTerms(ctx, next)
+	c.beginFirstTerm(ctx, next)
 	return move, nil
 }
 
-// rehearse is a trial election, to find out whether the failover will be refused before any replica is disconnected from the
+// trialElection is a trial election, to find out whether the failover will be refused before any replica is disconnected from the
 // old primary. A disconnected replica that is not applying can't reconnect, because that would delete its relay log. If one
 // of the connected replicas (listening) is not applying, the winner first applies its relay log, and the election runs
 // again.
-func (c *Cluster) rehearse(ctx context.Context, e Election, listening servers) error {
+func (c *Cluster) trialElection(ctx context.Context, e Election, listening servers) error {
 	next, risks, err := c.elect(ctx, e)
 	if err == nil && len(risks) == 0 {
-		_, err = c.consent(ctx, e, next, decide.FinalRecord(c.servers.states()), nil)
+		_, err = c.voteToReplace(ctx, e, next, decide.FinalRecord(c.servers.states()), nil)
 	}
 	if err != nil || next.Errant() || !slices.Contains(listening, next) || !slices.ContainsFunc(listening, (*server).Broken) {
 		return err
@@ -109,7 +109,7 @@ func (c *Cluster) rehearse(ctx context.Context, e Election, listening servers) e
 	if err := next.control(ctx, "apply its relay log", "START SLAVE SQL_THREAD"); err != nil {
 		return err
 	}
-	if err := c.apply(ctx, next, next.Received(), session.Forever); err != nil {
+	if err := c.awaitApplied(ctx, next, next.Received(), session.Forever); err != nil {
 		return fmt.Errorf("%w; %s", err, c.applyCure())
 	}
 	_, _, err = c.elect(ctx, e)
@@ -127,14 +127,14 @@ func (s *server) fence(ctx context.Context) {
 		_ = s.Exec(ctx, s.Spell("START SLAVE SQL_THREAD")) // applyRelayLog reports it, if this server wins
 	}
 	if err := s.Exec(ctx, s.Spell("STOP SLAVE IO_THREAD")); err != nil {
-		s.drop(err)
+		s.markDown(err)
 	}
-	_ = s.look(ctx) // the error is in s.err
+	_ = s.refresh(ctx) // the error is in s.Err
 }
 
-// prepare elects the new primary and has it apply its relay log. It then elects again, because that log may reveal that the
+// electAndApply elects the new primary and has it apply its relay log. It then elects again, because that log may reveal that the
 // old primary committed without semi-sync. It returns the winner, and the risks of promoting it.
-func (c *Cluster) prepare(ctx context.Context, e Election) (*server, []string, error) {
+func (c *Cluster) electAndApply(ctx context.Context, e Election) (*server, []string, error) {
 	for {
 		next, risks, err := c.elect(ctx, e)
 		if err != nil || next.Errant() || next.Applied.Behind(next.Received()) == 0 {

@@ -14,7 +14,7 @@ func (c *Cluster) standIn(s *server) *server {
 		return nil
 	}
 	for _, other := range c.servers.usable() {
-		sound := other.Source.Host != "" && !other.Writable && !other.Broken() && other.Source.Filter == "" && len(other.own(s.FullHistory())) == 0
+		sound := other.Source.Host != "" && !other.Writable && !other.Broken() && other.Source.Filter == "" && len(other.extraGTIDs(s.FullHistory())) == 0
 		if sound && c.servers.equal(other) && c.Unused.Check(other.Name) == nil {
 			return other
 		}
@@ -51,12 +51,12 @@ func (c *Cluster) passToEqual(ctx context.Context, e Election, winner *server) *
 	}
 	err := c.applyRelayLog(ctx, equal)
 	if err == nil && equal.Applied.Behind(winner.Applied) > 0 {
-		if err = c.point(ctx, equal, winner); err == nil {
-			err = equal.receive(ctx, winner.Applied, session.Forever)
+		if err = c.replicateFrom(ctx, equal, winner); err == nil {
+			err = equal.awaitReceived(ctx, winner.Applied, session.Forever)
 		}
 	}
 	if err == nil {
-		err = c.apply(ctx, equal, winner.Applied, session.Forever)
+		err = c.awaitApplied(ctx, equal, winner.Applied, session.Forever)
 	}
 	if err != nil {
 		c.notify("%s takes over although its data differs, because %s can't catch up: %v", winner.Name, equal.Name, err)

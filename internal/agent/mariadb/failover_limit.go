@@ -24,7 +24,7 @@ func (c *Cluster) countFailover(ctx context.Context, p *server, move Move) error
 	if !c.automatic || move.From == move.To {
 		return nil
 	}
-	if err := p.look(ctx); err != nil {
+	if err := p.refresh(ctx); err != nil {
 		return err
 	}
 	if !p.canCommit() {

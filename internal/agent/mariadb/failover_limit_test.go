@@ -26,7 +26,7 @@ func TestFailoverLimitNeedsNoEtcd(t *testing.T) {
 	count := func(command func(context.Context, *site) (any, error)) func(context.Context, *site) (any, error) {
 		return func(ctx context.Context, s *site) (any, error) {
 			_, err := command(ctx, s)
-			s.survey(ctx)
+			s.probeAll(ctx)
 			return s.quorum.view(&s.config, s.servers, s.self, store.State{}).RecentFailovers, err
 		}
 	}

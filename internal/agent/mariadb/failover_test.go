@@ -82,7 +82,7 @@ func TestFailoverFinishesAPromotion(t *testing.T) {
 func TestOnlyWitnessesShortenTheWaitForThePrimary(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
 		begin := time.Now()
-		s.surveyWitnesses(ctx)
+		s.probeForFailover(ctx)
 		return time.Since(begin), nil
 	}, []scenario{
 		{"db2 of 3", "db1 is silent", "300ms", ""},

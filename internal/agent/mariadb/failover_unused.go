@@ -18,18 +18,18 @@ func (c *Cluster) preferUsed(list []decide.Candidate) []decide.Candidate {
 	return slices.Concat(list[i:i+1], list[:i], list[i+1:])
 }
 
-// passOn follows a failover whose winner would get no writes from a director, as when only that server had all commits. It
+// switchToUsed follows a failover whose winner would get no writes from a director, as when only that server had all commits. It
 // switches over to a replica that would. If there is none, or the operator has named the winner, it adds a warning.
-func (c *Cluster) passOn(ctx context.Context, e Election, move Move, begin time.Time) (Move, error) {
+func (c *Cluster) switchToUsed(ctx context.Context, e Election, move Move, begin time.Time) (Move, error) {
 	if move.Warning = c.Unused.Explain(move.To); move.Warning == "" {
 		return move, nil
 	}
-	c.servers.usable().atOnce(func(s *server) { _ = s.look(ctx) }) // the error is in s.err
+	c.servers.usable().inParallel(func(s *server) { _ = s.refresh(ctx) }) // the error is in s.Err
 	p := c.servers.writer()
 	if o, _ := e.(Operator); o.To != "" || p == nil {
 		return move, nil
 	}
-	_ = p.look(ctx) // last, or a replica could seem to be ahead of it
+	_ = p.refresh(ctx) // last, or a replica could seem to be ahead of it
 	next, _ := c.servers.bestSuccessor(p, c.Unused)
 	if next == nil {
 		return move, nil
@@ -39,7 +39,7 @@ func (c *Cluster) passOn(ctx context.Context, e Election, move Move, begin time.
 		second.From, second.Risks, second.Seconds = move.From, move.Risks, time.Since(begin).Seconds()
 		return second, nil
 	}
-	if c.visit(ctx, p); !p.Writable {
+	if c.probe(ctx, p); !p.Writable {
 		return Move{}, fmt.Errorf("switch over from %s to %s: %w", p.Name, next.Name, err)
 	}
 	return move, nil

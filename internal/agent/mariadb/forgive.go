@@ -20,13 +20,13 @@ func (mariaDB) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 	}
 	r, err := s.One(ctx, "SELECT @@gtid_binlog_state state")
 	if err == nil {
-		err = s.look(ctx)
+		err = s.refresh(ctx)
 	}
 	if err == nil && s.Written(s.History).String() == u.written.String() {
-		kept := append(slices.DeleteFunc(slices.Clone(s.History), func(g gtid.ID) bool { return slices.Contains(u.last, g) }), u.earlier...)
+		remaining := append(slices.DeleteFunc(slices.Clone(s.History), func(g gtid.ID) bool { return slices.Contains(u.last, g) }), u.earlier...)
 		// The server finishes a compound statement even if we die.
 		err = s.Do(ctx, "reset the binary log", "IF @@gtid_binlog_state=? THEN RESET MASTER; SET GLOBAL gtid_binlog_state=?; END IF",
-			r["state"], kept.UpTo(gtid.Farthest(s.SlavePos, kept)).String())
+			r["state"], remaining.UpTo(gtid.Farthest(s.SlavePos, remaining)).String())
 	}
 	if resume {
 		_ = s.Exec(ctx, "START SLAVE SQL_THREAD") // status shows one that stays stopped
@@ -34,7 +34,7 @@ func (mariaDB) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 	if err != nil {
 		return err
 	}
-	return s.look(ctx)
+	return s.refresh(ctx)
 }
 
 // forgive repairs each replica whose only errant transactions are maintenance statements (see upkeep). The other
@@ -55,14 +55,14 @@ func (l servers) awaitReplicas(ctx context.Context, s *server) {
 		return other.Source.Applying && !other.Broken() && other.Received().Behind(s.SlavePos) == 0
 	})
 	_ = session.Poll(ctx, pauseLimit, func() (bool, error) { // one that stays behind needs a clone if s is promoted
-		return !slices.ContainsFunc(behind, func(other *server) bool { return other.look(ctx) == nil && other.Applied.Behind(s.SlavePos) > 0 }), nil
+		return !slices.ContainsFunc(behind, func(other *server) bool { return other.refresh(ctx) == nil && other.Applied.Behind(s.SlavePos) > 0 }), nil
 	})
 }
 
 // onlyUpkeep returns the maintenance statements of s if they are its only transactions that the primary p lacks, or
 // else nil.
 func (s *server) onlyUpkeep(ctx context.Context, p *server) *upkeep {
-	if own := s.own(s.shared(p)); len(own) == 0 || slices.ContainsFunc(own, func(g gtid.ID) bool { return !s.Wrote(g) }) {
+	if own := s.extraGTIDs(s.sharedHistory(p)); len(own) == 0 || slices.ContainsFunc(own, func(g gtid.ID) bool { return !s.Wrote(g) }) {
 		return nil
 	}
 	return s.dialect.findUpkeep(ctx, s, p, logMark{})
@@ -78,7 +78,7 @@ func (s *server) forgiveFor(ctx context.Context, p *server) error {
 	if err := s.dialect.forgetUpkeep(ctx, s, u); err != nil {
 		return err
 	}
-	return p.look(ctx) // s applies again, and what it got since the last look at p would seem to be its own
+	return p.refresh(ctx) // s applies again, and what it got since the last look at p would seem to be its own
 }
 
 // needLogsOf reports whether a working replica is behind a position that s has. If s reset its binary logs and were then
@@ -107,7 +107,7 @@ func (w *upkeepWatch) update(ctx context.Context, s *server) {
 		s.Batch(ctx, &s.polls.mark, func(ctx context.Context) {
 			short, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 			defer cancel()
-			if r, err := s.One(short, s.Spell("SHOW MASTER STATUS")); err == nil && s.look(ctx) == nil && !s.Errant() {
+			if r, err := s.One(short, s.Spell("SHOW MASTER STATUS")); err == nil && s.refresh(ctx) == nil && !s.Errant() {
 				*w = upkeepWatch{mark: logMark{r["File"], r.Uint("Position"), s.History}}
 			}
 		})

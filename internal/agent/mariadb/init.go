@@ -32,7 +32,7 @@ func Init(ctx context.Context, config Config, o InitOptions, meter *progress.Met
 	defer c.Close()
 	defer func() { plan.Flavor = c.Flavor() }()
 	c.Notify = o.Notify
-	c.visit(ctx, c.self)
+	c.probe(ctx, c.self)
 	if err := c.lockSelf(ctx); err != nil {
 		return Plan{}, err
 	}
@@ -48,7 +48,7 @@ func Init(ctx context.Context, config Config, o InitOptions, meter *progress.Met
 	if err != nil {
 		return Plan{}, err
 	}
-	c.servers.without(c.self).atOnce(func(s *server) { c.visit(ctx, s) })
+	c.servers.without(c.self).inParallel(func(s *server) { c.probe(ctx, s) })
 	if err := c.refuseMixed(); err != nil {
 		return Plan{}, err
 	}
@@ -149,7 +149,7 @@ func (c *Cluster) lead(ctx context.Context) error {
 	s := c.self
 	if s.ClaimsPrimary() {
 		c.Close() // locks are taken in order
-		c.survey(ctx)
+		c.probeAll(ctx)
 		if err := c.lockAll(ctx); err != nil || c.servers.writer() == s {
 			return err
 		}
@@ -167,10 +167,10 @@ func (c *Cluster) found(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := s.open(ctx, topology.Alone); err != nil {
+	if err := s.openAsPrimary(ctx, topology.Alone); err != nil {
 		return err
 	}
-	if err := s.replicate(ctx, "create the database drover", createTables); err != nil {
+	if err := s.writeLogged(ctx, "create the database drover", createTables); err != nil {
 		return err
 	}
 	if twoWay { // as late as possible, because it can't be undone
@@ -189,5 +189,5 @@ func (c *Cluster) reopen(ctx context.Context) error {
 	if err := decide.MayReopen(c.servers.states(), &c.self.State); err != nil {
 		return fmt.Errorf("%s stays read-only: %w", c.self.Name, err)
 	}
-	return c.self.open(ctx, c.self.Record.Alone)
+	return c.self.openAsPrimary(ctx, c.self.Record.Alone)
 }

@@ -39,8 +39,8 @@ func (c *Cluster) inspect(ctx context.Context) {
 	})
 	c.seen.complete = err == nil
 	c.seen.problems = slices.Concat(c.servers.ackerProblems(p, c.seen.ackers), c.seen.events.problems(p), c.seen.problems)
-	c.servers.where(func(s *server) bool { return s.skipped(p) }).atOnce(func(s *server) { _ = s.look(ctx) }) // the error is in s.err
-	if slices.ContainsFunc(c.servers, func(s *server) bool { return s.aheadOf(p) || len(s.foreign(p)) > 0 }) && p.look(ctx) != nil {
+	c.servers.where(func(s *server) bool { return s.skipped(p) }).inParallel(func(s *server) { _ = s.refresh(ctx) }) // the error is in s.Err
+	if slices.ContainsFunc(c.servers, func(s *server) bool { return s.aheadOf(p) || len(s.foreign(p)) > 0 }) && p.refresh(ctx) != nil {
 		return // it counts as down
 	}
 	c.seen.mismatched = c.self.mismatched(p)
@@ -104,7 +104,7 @@ func (c *Cluster) awaitStalls(ctx context.Context) {
 	_ = session.Poll(ctx, stallLimit, func() (bool, error) { // the next inspection has the result
 		return !slices.ContainsFunc(c.servers, func(s *server) bool {
 			st, ok := first[s.Name]
-			return ok && s.look(ctx) == nil && s.standsAt(st.reading)
+			return ok && s.refresh(ctx) == nil && s.standsAt(st.reading)
 		}), nil
 	})
 }

@@ -21,7 +21,7 @@ const (
 	jobRetry    = 15 * time.Second // after a job's first failure; it doubles up to verifyRetry
 )
 
-// jobs is the agent's work that takes too long for a chore. Each job runs beside the agent's loop, in sessions of its own.
+// jobs is the agent's work that takes too long for a repair. Each job runs beside the agent's loop, in sessions of its own.
 type jobs struct {
 	emit    func(daemon.Event)
 	started time.Time
@@ -107,7 +107,7 @@ func (j *jobs) undoClone(ctx context.Context, c *Cluster) error {
 
 // compareMemory finds the rows that a restart has taken from a replica.
 func (j *jobs) compareMemory(ctx context.Context, c *Cluster) error {
-	if c.visit(ctx, c.self); !c.self.Writable {
+	if c.probe(ctx, c.self); !c.self.Writable {
 		return errPrimaryMoved
 	}
 	j.memoryDue.Store(false)
@@ -127,7 +127,7 @@ func (j *jobs) compareMemory(ctx context.Context, c *Cluster) error {
 }
 
 func (j *jobs) compareAll(ctx context.Context, c *Cluster) error {
-	c.survey(ctx)
+	c.probeAll(ctx)
 	p, epoch := c.self, c.self.Record.Epoch
 	if v := verifiedIn(&p.Record); p != c.servers.writer() || !v.due(c.config.VerifyEvery) { // the agent's view was older
 		return nil

@@ -30,21 +30,21 @@ func errSoleWitness(s *server, why error) error {
 	return fmt.Errorf("a clone would stop all writes, because only %s acknowledges them and %w: fix that, or see drover mariadb alone --help", s.Name, why)
 }
 
-// keepWriting lets the primary p commit without a replica until the local server has caught up. It calls Cluster.Alone
-// without force. If that refuses, keepWriting returns an error, unless p's commits are already waiting for a replica. It
+// commitAloneMeanwhile lets the primary p commit without a replica until the local server has caught up. It calls Cluster.Alone
+// without force. If that refuses, commitAloneMeanwhile returns an error, unless p's commits are already waiting for a replica. It
 // releases the advisory locks of all servers, and then locks the local server again.
-func (c *Cluster) keepWriting(ctx context.Context, p *server) error {
+func (c *Cluster) commitAloneMeanwhile(ctx context.Context, p *server) error {
 	s, flowing := c.self, c.soleWitness(p)
 	if err := s.unlock(ctx); err != nil { // locks are taken in order
 		return err
 	}
 	_, err := c.Alone(ctx, false)
 	if err == nil && c.servers.writer() == p {
-		err = p.markAlone(ctx, topology.Alone) // alonePlanned would not end by itself
+		err = p.markAlone(ctx, topology.Alone) // AlonePlanned would not end by itself
 	}
-	c.servers.usable().without(s).atOnce(func(other *server) {
+	c.servers.usable().without(s).inParallel(func(other *server) {
 		if err := other.unlock(ctx); err != nil {
-			other.drop(err)
+			other.markDown(err)
 		}
 	})
 	switch {

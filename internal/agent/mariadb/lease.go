@@ -17,26 +17,26 @@ const leaseTime = 3 * time.Second
 type lease struct {
 	store     store.Store
 	key, name string
-	held      *store.Lease
+	granted   *store.Lease
 	version   store.Version // of the key, while it is held
 }
 
-// holds reports whether the lease runs, and the store's keys (s) don't show that it has ended.
-func (l *lease) holds(s store.State) bool {
-	if l.held == nil {
+// valid reports whether the lease runs, and the store's keys (s) don't show that it has ended.
+func (l *lease) valid(s store.State) bool {
+	if l.granted == nil {
 		return false
 	}
 	select {
-	case <-l.held.Lost():
+	case <-l.granted.Lost():
 		return false
 	default:
-		return s.Version < l.version || s.Find(l.key).Lease == l.held.ID()
+		return s.Version < l.version || s.Find(l.key).Lease == l.granted.ID()
 	}
 }
 
-// take gets the lease if it is free, or resumes it if it has this server's name. It returns store.ErrChanged if another
+// acquire gets the lease if it is free, or resumes it if it has this server's name. It returns store.ErrChanged if another
 // agent has it.
-func (l *lease) take(ctx context.Context) error {
+func (l *lease) acquire(ctx context.Context) error {
 	l.detach()
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
@@ -47,7 +47,7 @@ func (l *lease) take(ctx context.Context) error {
 	case v.Version != 0 && string(v.Data) != l.name:
 		return store.ErrChanged
 	case v.Version != 0:
-		if l.held, err = l.store.Resume(ctx, v.Lease); !errors.Is(err, store.ErrLeaseLost) {
+		if l.granted, err = l.store.Resume(ctx, v.Lease); !errors.Is(err, store.ErrLeaseLost) {
 			l.version = v.Version
 			return err
 		}
@@ -61,28 +61,28 @@ func (l *lease) take(ctx context.Context) error {
 		granted.Detach()
 		return err
 	}
-	l.held, l.version = granted, s.Version
+	l.granted, l.version = granted, s.Version
 	return nil
 }
 
-// giveBack frees the lease, also one that the store's keys (s) show from before a restart. If the store does not answer,
+// release frees the lease, also one that the store's keys (s) show from before a restart. If the store does not answer,
 // the lease expires.
-func (l *lease) giveBack(ctx context.Context, s store.State) {
+func (l *lease) release(ctx context.Context, s store.State) {
 	ctx, cancel := context.WithTimeout(ctx, leaseTime)
 	defer cancel()
-	if v := s.Find(l.key); l.held == nil && s.Err == nil && string(v.Data) == l.name {
+	if v := s.Find(l.key); l.granted == nil && s.Err == nil && string(v.Data) == l.name {
 		_ = store.Delete(ctx, l.store, l.key, v.Version)
 	}
-	if l.held != nil && s.Err == nil {
-		_ = l.held.Revoke(ctx)
+	if l.granted != nil && s.Err == nil {
+		_ = l.granted.Revoke(ctx)
 	}
 	l.detach()
 }
 
 // detach stops renewing the lease, and leaves it for a restarted agent.
 func (l *lease) detach() {
-	if l.held != nil {
-		l.held.Detach()
+	if l.granted != nil {
+		l.granted.Detach()
 	}
-	l.held = nil
+	l.granted = nil
 }

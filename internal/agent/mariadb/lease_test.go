@@ -21,24 +21,24 @@ func TestLeaseEnds(t *testing.T) {
 			return s
 		}
 		first, resumed, old := agent("db1"), agent("db1"), keys()
-		must.NoError(t, first.take(ctx))
+		must.NoError(t, first.acquire(ctx))
 		first.detach()
-		if agent("db2").giveBack(ctx, keys()); len(keys().Values) == 0 {
+		if agent("db2").release(ctx, keys()); len(keys().Values) == 0 {
 			t.Error("db2 has freed the lease of db1")
 		}
-		if must.NoError(t, resumed.take(ctx)); !resumed.holds(old) {
+		if must.NoError(t, resumed.acquire(ctx)); !resumed.valid(old) {
 			t.Error("keys from before the lease end it")
 		}
-		if agent("db1").giveBack(ctx, keys()); resumed.holds(keys()) {
+		if agent("db1").release(ctx, keys()); resumed.valid(keys()) {
 			t.Error("it lasts after a restarted agent has freed it")
 		}
-		shared.Expire(resumed.held.ID())
-		if time.Sleep(leaseTime); resumed.holds(old) {
+		shared.Expire(resumed.granted.ID())
+		if time.Sleep(leaseTime); resumed.valid(old) {
 			t.Error("it lasts after it has expired")
 		}
-		must.NoError(t, resumed.take(ctx))
+		must.NoError(t, resumed.acquire(ctx))
 		resumed.detach()
-		if first.giveBack(ctx, keys()); len(keys().Values) > 0 {
+		if first.release(ctx, keys()); len(keys().Values) > 0 {
 			t.Error("an agent frees only a lease that it has detached, not the one in its name")
 		}
 	})
@@ -54,12 +54,12 @@ func TestLease(t *testing.T) {
 		}
 		take := func(l *lease, want error) store.State {
 			t.Helper()
-			if err := l.take(ctx); !errors.Is(err, want) {
+			if err := l.acquire(ctx); !errors.Is(err, want) {
 				t.Fatalf("%s: got %v, want %v", l.name, err, want)
 			}
 			s, _ := shared.Client().List(ctx, "")
-			if l.holds(s) != (want == nil) {
-				t.Fatalf("%s: holds is %t", l.name, l.holds(s))
+			if l.valid(s) != (want == nil) {
+				t.Fatalf("%s: holds is %t", l.name, l.valid(s))
 			}
 			return s
 		}
@@ -76,7 +76,7 @@ func TestLease(t *testing.T) {
 		if got := s.Find(leaseKey).Version; got != first {
 			t.Errorf("the lease was free in between: version %d, want %d", got, first)
 		}
-		restarted.giveBack(ctx, s)
+		restarted.release(ctx, s)
 		take(db2, nil)
 		db2.detach()
 		time.Sleep(leaseTime + time.Second)

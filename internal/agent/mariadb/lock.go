@@ -29,12 +29,12 @@ func (l servers) lock(ctx context.Context, wait time.Duration) error {
 		r, err := s.One(ctx, "SELECT GET_LOCK('drover', ?) locked", wait.Seconds())
 		cancel()
 		if err != nil {
-			s.drop(err)
+			s.markDown(err)
 		} else if r["locked"] != "1" {
 			return fmt.Errorf("%s: %w", s.Name, errBusy)
 		}
 	}
-	l.atOnce(func(s *server) { _ = s.look(ctx) }) // the error is in s.err
+	l.inParallel(func(s *server) { _ = s.refresh(ctx) }) // the error is in s.Err
 	return ctx.Err()
 }
 
@@ -46,7 +46,7 @@ func (c *Cluster) lockAll(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", s.Name, s.Err)
 		}
 	}
-	if err := c.seePrimary(); err != nil {
+	if err := c.checkPrimaryLogin(); err != nil {
 		return err
 	}
 	before := c.servers.latest().Epoch
@@ -59,7 +59,7 @@ func (c *Cluster) lockAll(ctx context.Context) error {
 	if now := c.servers.latest(); now.Epoch > before {
 		return fmt.Errorf("another command has just made %s the primary: see drover mariadb status", now.Name)
 	}
-	return c.seePrimary()
+	return c.checkPrimaryLogin()
 }
 
 func (c *Cluster) lockSelf(ctx context.Context) error {

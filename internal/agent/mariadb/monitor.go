@@ -17,34 +17,34 @@ const (
 
 // A monitor reads the state of one server again and again, so that a server that hangs does not delay a decision.
 type monitor struct {
-	hurry chan struct{}
+	wake chan struct{}
 
-	mu    sync.Mutex
-	last  server    // without a session
-	asked time.Time // when the oldest unanswered question was sent; zero if there is none
+	mu           sync.Mutex
+	last         server    // without a session
+	pendingSince time.Time // when the oldest unanswered question was sent; zero if there is none
 }
 
 func newMonitor(m Member) *monitor {
-	return &monitor{hurry: make(chan struct{}, 1), last: server{State: topology.State{Member: m, Err: errNotAsked}}}
+	return &monitor{wake: make(chan struct{}, 1), last: server{State: topology.State{Member: m, Err: errNotConnected}}}
 }
 
 // run samples the server until ctx ends. It calls changed after each sample.
 func (m *monitor) run(ctx context.Context, c *Cluster, changed func()) {
 	s := newServer(m.last.Member)
-	defer s.drop(errNotAsked)
+	defer s.markDown(errNotConnected)
 	for ctx.Err() == nil {
-		m.set(func() { m.asked = time.Now() })
-		c.visit(ctx, s)
+		m.set(func() { m.pendingSince = time.Now() })
+		c.probe(ctx, s)
 		m.set(func() {
-			m.last, m.asked = server{State: topology.State{Member: s.Member, Facts: s.Facts, Err: s.Err}}, time.Time{}
+			m.last, m.pendingSince = server{State: topology.State{Member: s.Member, Facts: s.Facts, Err: s.Err}}, time.Time{}
 		})
 		changed()
-		m.rest(ctx, s, s.Err == nil && s.Member == c.self.Member)
+		m.waitForNextSample(ctx, s, s.Err == nil && s.Member == c.self.Member)
 	}
 }
 
-// rest waits until the next sample is due. With ping, it returns as soon as the server's session fails.
-func (m *monitor) rest(ctx context.Context, s *server, ping bool) {
+// waitForNextSample waits until the next sample is due. With ping, it returns as soon as the server's session fails.
+func (m *monitor) waitForNextSample(ctx context.Context, s *server, ping bool) {
 	for due := time.After(sampleEvery); ; {
 		var pings <-chan time.Time
 		if ping {
@@ -52,13 +52,13 @@ func (m *monitor) rest(ctx context.Context, s *server, ping bool) {
 		}
 		select {
 		case <-pings:
-			m.set(func() { m.asked = time.Now() })
+			m.set(func() { m.pendingSince = time.Now() })
 			if s.Ping(ctx) == nil {
-				m.set(func() { m.asked = time.Time{} })
+				m.set(func() { m.pendingSince = time.Time{} })
 				continue
 			}
 		case <-due:
-		case <-m.hurry:
+		case <-m.wake:
 		case <-ctx.Done():
 		}
 		return
@@ -75,14 +75,14 @@ func (m *monitor) set(change func()) {
 func (m *monitor) sample() *server {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !m.asked.IsZero() && time.Since(m.asked) > silentAfter {
+	if !m.pendingSince.IsZero() && time.Since(m.pendingSince) > silentAfter {
 		m.last = server{State: topology.State{Member: m.last.Member, Err: context.DeadlineExceeded}}
 	}
 	return new(m.last)
 }
 
-// nudge signals a channel with a buffer of one, without blocking.
-func nudge(c chan<- struct{}) {
+// signal signals a channel with a buffer of one, without blocking.
+func signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:

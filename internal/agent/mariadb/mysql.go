@@ -91,7 +91,7 @@ func (mySQL) override(ctx context.Context, s *server, job func() error) error {
 		return err
 	}
 	err = job()
-	_ = s.shut(context.WithoutCancel(ctx))
+	_ = s.makeReadOnly(context.WithoutCancel(ctx))
 	return err
 }
 

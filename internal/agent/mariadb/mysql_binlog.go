@@ -70,7 +70,7 @@ func (s *server) lastLogBefore(ctx context.Context, files []string, wanted gtid.
 }
 
 func (m mySQL) findTail(ctx context.Context, s *server, shared gtid.List) (tail, error) {
-	t, counted := tail{own: s.own(shared)}, 0
+	t, counted := tail{own: s.extraGTIDs(shared)}, 0
 	t.files = m.scan(ctx, s, t.own, logMark{}, func(n int, event sqlconn.Row) {
 		if n != counted && changesData(event) {
 			t.transactions, counted = t.transactions+1, n
@@ -108,9 +108,9 @@ func (m mySQL) rewind(ctx context.Context, s *server, t tail, _ gtid.List) error
 }
 
 // forget removes transactions from the history of s, whose SQL thread is stopped. MySQL can only empty the history and set
-// it again, so the database cloningMark guards the time in between.
+// it again, so the database session.CloningMark guards the time in between.
 func (m mySQL) forget(ctx context.Context, s *server, own gtid.List) error {
-	if err := s.write(ctx, "reset the binary log", "CREATE DATABASE IF NOT EXISTS "+session.CloningMark); err != nil {
+	if err := s.writeLocal(ctx, "reset the binary log", "CREATE DATABASE IF NOT EXISTS "+session.CloningMark); err != nil {
 		return err
 	}
 	executed, err := s.ExecutedGTIDs(ctx)
@@ -121,13 +121,13 @@ func (m mySQL) forget(ctx context.Context, s *server, own gtid.List) error {
 }
 
 func (m mySQL) setHistory(ctx context.Context, s *server, _, position gtid.List) error {
-	return s.write(ctx, "set its position", s.Spell("RESET MASTER; SET GLOBAL gtid_purged=?; DROP DATABASE "+session.CloningMark), position.String())
+	return s.writeLocal(ctx, "set its position", s.Spell("RESET MASTER; SET GLOBAL gtid_purged=?; DROP DATABASE "+session.CloningMark), position.String())
 }
 
 func (m mySQL) findUpkeep(ctx context.Context, s, p *server, mark logMark) *upkeep {
 	own := s.SlavePos.Lacks(s.History)
 	if p != nil {
-		own = s.own(s.shared(p))
+		own = s.extraGTIDs(s.sharedHistory(p))
 	}
 	harmless := len(own) > 0 && s.Source.Host != ""
 	if !harmless || m.scan(ctx, s, own, mark, func(_ int, event sqlconn.Row) {
@@ -143,7 +143,7 @@ func (m mySQL) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 	if err := s.Do(ctx, "stop applying", "STOP REPLICA SQL_THREAD"); err != nil {
 		return err
 	}
-	err := s.look(ctx)
+	err := s.refresh(ctx)
 	// Later transactions of its own would be left without the binary log that shows them.
 	if err == nil && s.SlavePos.Lacks(s.History).String() == u.last.String() {
 		err = m.forget(ctx, s, u.last)
@@ -154,5 +154,5 @@ func (m mySQL) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 	if err != nil {
 		return err
 	}
-	return s.look(ctx)
+	return s.refresh(ctx)
 }

@@ -43,7 +43,7 @@ func TestMySQLFindsItsOwnTransactions(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			ctx, s, l := t.Context(), newSite(t, config, "db3 of 3"), healthyMySQL(t)
 			s.mocks[2].logMySQL(c.logs)
-			s.survey(ctx)
+			s.probeAll(ctx)
 			s.self.Facts = l[2].Facts
 			must.NoError(t, setPosition(&s.self.Facts, set(t, "A:1-100,B:1-10,C:1-2"), ""))
 			found, err := mySQL{}.findTail(ctx, s.self, l[0].History)

@@ -151,7 +151,7 @@ func (c *Cluster) acceptGTIDs(ctx context.Context, p *server) error {
 	}
 	connected := time.Now()
 	err := session.Poll(ctx, session.Forever, func() (bool, error) {
-		switch err := s.look(ctx); {
+		switch err := s.refresh(ctx); {
 		case err != nil || s.Record.Epoch == p.Record.Epoch:
 			return true, err
 		case !s.Source.Applying:

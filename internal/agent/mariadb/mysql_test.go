@@ -51,7 +51,7 @@ func TestMySQLPositions(t *testing.T) {
 	} {
 		s := healthyMySQL(t)[c.server]
 		wantError(t, setPosition(&s.Facts, set(t, c.executed), uuids.Replace(c.owned)), "<nil>")
-		if got, want := fmt.Sprint(s.Errant(), s.own(set(t, "A:1-100,B:1-10"))), fmt.Sprint(c.errant, set(t, c.own)); got != want {
+		if got, want := fmt.Sprint(s.Errant(), s.extraGTIDs(set(t, "A:1-100,B:1-10"))), fmt.Sprint(c.errant, set(t, c.own)); got != want {
 			t.Errorf("%s: got %s, want %s", c.name, got, want)
 		}
 	}

@@ -29,7 +29,7 @@ func readNotes(ctx context.Context, s *session.Session) (topology.Notes, error) 
 // to acknowledge. A waiting commit holds up the server's shutdown.
 func (s *server) canCommit() bool { return !s.SemiSync || s.AckerCount > 0 }
 
-// writeNote stores a note on the primary p, unless p has that value already. p must be locked. It returns errTooSlow if
+// writeNote stores a note on the primary p, unless p has that value already. p must be locked. It returns session.ErrTooSlow if
 // the commit waits.
 func (c *Cluster) writeNote(ctx context.Context, p *server, name string, value any) error {
 	if p.Record.Notes.Has(name, value) {
@@ -39,10 +39,10 @@ func (c *Cluster) writeNote(ctx context.Context, p *server, name string, value a
 	if p.Record.Notes == nil {
 		statements += createNotes + "; "
 	}
-	err := c.aside(ctx, p, func(p *server) error {
+	err := c.withSession(ctx, p, func(p *server) error {
 		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()
-		return p.replicate(ctx, "write the note "+name, statements+"REPLACE INTO drover.notes VALUES (?, ?)", name, topology.EncodeNote(value))
+		return p.writeLogged(ctx, "write the note "+name, statements+"REPLACE INTO drover.notes VALUES (?, ?)", name, topology.EncodeNote(value))
 	})
 	if errors.Is(err, context.DeadlineExceeded) || sqlconn.IsError(err, sqlconn.CodeLockWait) {
 		return fmt.Errorf("%s: write the note %s: %w", p.Name, name, session.ErrTooSlow)
@@ -50,5 +50,5 @@ func (c *Cluster) writeNote(ctx context.Context, p *server, name string, value a
 	if err != nil {
 		return err
 	}
-	return p.look(ctx)
+	return p.refresh(ctx)
 }

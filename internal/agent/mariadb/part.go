@@ -96,7 +96,7 @@ func (p *part) keepVIPs(ctx context.Context) {
 	}
 }
 
-// watch writes the heartbeat, polls the servers, runs due chores and publishes the status. It returns when ctx ends, or
+// watch writes the heartbeat, polls the servers, runs due repairs and publishes the status. It returns when ctx ends, or
 // when the configuration or the secret changes.
 func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 	defer c.Close()
@@ -118,7 +118,7 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 		if s, _ := readSecret(config.SecretFile); s != c.secret {
 			return
 		}
-		c.survey(ctx)
+		c.probeAll(ctx)
 		if now := c.servers.latest().Heartbeat; now != beat {
 			beat, beatAt = now, time.Now()
 		}
@@ -131,7 +131,7 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 		long.startDue(ctx, c)
 		status.Problems = append(status.Problems, p.followSecrets(ctx, c)...)
 		name := c.self.Name
-		if done, err := c.tend(ctx); err != nil {
+		if done, err := c.runRepair(ctx); err != nil {
 			status.Problems = append(status.Problems, problem(name, "FAILED", "see drover mariadb status", "needs a step that fails: %v", err)...)
 		} else if done.state != "" {
 			p.host.Emit(daemon.Event{State: done.state, Subject: name, Message: name + " " + done.message})

@@ -64,9 +64,9 @@ const relayLimit = 500 * time.Millisecond
 
 // setSourcePassword applies the relay log first, because CHANGE MASTER deletes it.
 func (mariaDB) setSourcePassword(ctx context.Context, c *Cluster, s *server, password string) error {
-	err := s.look(ctx)
+	err := s.refresh(ctx)
 	if err == nil {
-		err = c.apply(ctx, s, s.Received(), relayLimit)
+		err = c.awaitApplied(ctx, s, s.Received(), relayLimit)
 	}
 	if err == nil {
 		err = s.Do(ctx, "change replication's password", "STOP SLAVE; CHANGE MASTER TO master_password=?; START SLAVE", password)
@@ -87,12 +87,12 @@ func (mySQL) setPasswords(ctx context.Context, s *server, user, host string, hav
 	const set = "ALTER USER ?@? IDENTIFIED WITH mysql_native_password AS ?"
 	step, first, last := "change the password of "+user, want[0], want[len(want)-1]
 	if len(want) == 1 {
-		return s.write(ctx, step, set+"; ALTER USER ?@? DISCARD OLD PASSWORD", user, host, first, user, host)
+		return s.writeLocal(ctx, step, set+"; ALTER USER ?@? DISCARD OLD PASSWORD", user, host, first, user, host)
 	}
 	if slices.Index(have, last) == 0 {
 		first, last = last, first
 	}
-	return s.write(ctx, step, set+"; "+set+" RETAIN CURRENT PASSWORD", user, host, first, user, host, last)
+	return s.writeLocal(ctx, step, set+"; "+set+" RETAIN CURRENT PASSWORD", user, host, first, user, host, last)
 }
 
 // setSourcePassword keeps the relay log, because the applier runs.

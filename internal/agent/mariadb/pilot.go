@@ -20,7 +20,7 @@ import (
 
 const (
 	decideEvery = 250 * time.Millisecond
-	// autoLockWait outlasts most chores. A command's lock makes the agent decide again later.
+	// autoLockWait outlasts most repairs. A command's lock makes the agent decide again later.
 	autoLockWait = 500 * time.Millisecond
 )
 
@@ -35,11 +35,11 @@ type pilot struct {
 	state   atomic.Pointer[store.State]     // the database's keys
 	failure atomic.Pointer[string]          // of the last action, until that is no longer due
 
-	quorum   *quorum
-	lease    lease
-	monitors []*monitor
-	watch    decide.Stopwatch
-	retry    retry
+	quorum    *quorum
+	lease     lease
+	monitors  []*monitor
+	stopwatch decide.Stopwatch
+	retry     retry
 }
 
 func newPilot(c *Cluster, emit func(daemon.Event)) *pilot {
@@ -87,14 +87,14 @@ func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
 	for _, s := range c.servers {
 		m := newMonitor(s.Member)
 		p.monitors = append(p.monitors, m)
-		all.Go(func() { m.run(ctx, c, func() { nudge(wake) }) })
+		all.Go(func() { m.run(ctx, c, func() { signal(wake) }) })
 	}
 	all.Go(func() {
 		for s := range session.Store().Watch(ctx, p.quorum.Prefix()) {
 			if last := p.state.Swap(&s); last.Find(p.lease.key).Version != s.Find(p.lease.key).Version {
 				p.resample()
 			}
-			nudge(wake)
+			signal(wake)
 		}
 	})
 	for {
@@ -106,7 +106,7 @@ func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
 		case <-sleep.Tick(decideEvery):
 		case <-wake:
 		}
-		if p.watch.SinceCommit >= decide.AloneAfter && session.CheckAddress() != nil { // a primary at another address must let its lease run out
+		if p.stopwatch.SinceCommit >= decide.AloneAfter && session.CheckAddress() != nil { // a primary at another address must let its lease run out
 			return
 		}
 		p.step(ctx, slices.Index(c.servers, c.self))
@@ -115,7 +115,7 @@ func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
 
 func (p *pilot) resample() {
 	for _, m := range p.monitors {
-		nudge(m.hurry)
+		signal(m.wake)
 	}
 }
 
@@ -135,18 +135,18 @@ func (p *pilot) step(ctx context.Context, self int) {
 	for _, m := range p.monitors {
 		l = append(l, m.sample())
 	}
-	if slices.ContainsFunc(l, func(s *server) bool { return errors.Is(s.Err, errNotAsked) }) {
+	if slices.ContainsFunc(l, func(s *server) bool { return errors.Is(s.Err, errNotConnected) }) {
 		return
 	}
 	state := *p.state.Load()
 	v := p.quorum.view(&p.config, l, l[self], state)
-	p.watch.Update(time.Now(), v.Servers)
-	v.SinceCommit, v.SinceWritable = p.watch.SinceCommit, p.watch.SinceWritable
+	p.stopwatch.Update(time.Now(), v.Servers)
+	v.SinceCommit, v.SinceWritable = p.stopwatch.SinceCommit, p.stopwatch.SinceWritable
 	switch {
 	case !v.DeservesLease():
-		p.lease.giveBack(ctx, state)
-	case !v.StoreDown && !p.lease.holds(state) && (v.LeaseHolder == "" || v.LeaseHolder == v.Self.Name):
-		_ = p.lease.take(ctx) // the next step tries again
+		p.lease.release(ctx, state)
+	case !v.StoreDown && !p.lease.valid(state) && (v.LeaseHolder == "" || v.LeaseHolder == v.Self.Name):
+		_ = p.lease.acquire(ctx) // the next step tries again
 	}
 	due, _ := v.Decide()
 	if due == decide.Nothing {
@@ -163,7 +163,7 @@ func (p *pilot) step(ctx context.Context, self int) {
 	if errors.Is(err, errBusy) || errors.Is(err, errNotNeeded) || errors.Is(err, store.ErrChanged) || ctx.Err() != nil {
 		err = nil
 	}
-	p.retry.note(time.Now(), err)
+	p.retry.record(time.Now(), err)
 	var failure string
 	if err != nil {
 		failure = fmt.Sprintf("can't %s: %s", due, oneLine(err))

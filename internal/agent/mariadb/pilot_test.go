@@ -60,7 +60,7 @@ func TestPilotOfAReplica(t *testing.T) {
 // The pilot's view is old when it acts.
 func TestTermBeginsOnlyIfStillDue(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
-		s.survey(ctx)
+		s.probeAll(ctx)
 		return nil, s.beginTerm(ctx, s.self)
 	}, []scenario{
 		{"db1 of 2", "automatic, db1 goes alone", "error: not needed", ""},
@@ -79,7 +79,7 @@ func TestOnlyAFailedRejoinBacksOff(t *testing.T) {
 	for a, want := range map[decide.Action]time.Duration{decide.FailOver: time.Second, decide.Rejoin: 4 * time.Second} {
 		r, now := retry{action: a}, time.Now()
 		for range 3 {
-			r.note(now, session.ErrTooSlow)
+			r.record(now, session.ErrTooSlow)
 		}
 		if r.allows(now.Add(want-1), a, 0) || !r.allows(now.Add(want), a, 0) {
 			t.Errorf("%s: the third pause is not %s", a, want)
@@ -92,11 +92,11 @@ func TestRejoinGivesUpBeforeItFillsTheDisk(t *testing.T) {
 	attempts, now := 0, time.Now()
 	for ; attempts < 100 && r.allows(now, decide.Rejoin, 6); now = now.Add(2 * time.Hour) {
 		attempts++
-		if r.note(now, rescuedError{session.ErrTooSlow}); r.allows(now, decide.Rejoin, 6) {
+		if r.record(now, rescuedError{session.ErrTooSlow}); r.allows(now, decide.Rejoin, 6) {
 			t.Fatal("no pause after a failure")
 		}
 	}
-	if attempts != mostRescues || !r.allows(now, decide.Rejoin, 7) {
-		t.Errorf("%d attempts, want %d and more with the next primary", attempts, mostRescues)
+	if attempts != maxRescues || !r.allows(now, decide.Rejoin, 7) {
+		t.Errorf("%d attempts, want %d and more with the next primary", attempts, maxRescues)
 	}
 }

@@ -170,7 +170,7 @@ func (c *Cluster) checkReplica(ctx context.Context, willClone bool) (skipNames b
 	if !willClone && !s.Usable() && (!s.awaitsGTIDs() || notAddress == nil && !s.Follows(p.Address)) {
 		return false, fmt.Errorf("%s has databases, and is not an up-to-date replica of %s: let it catch up, or replace them with --clone", s.Name, p.Name)
 	}
-	if own := s.own(s.shared(p)); !willClone && len(own) > 0 && s.onlyUpkeep(ctx, p) == nil {
+	if own := s.extraGTIDs(s.sharedHistory(p)); !willClone && len(own) > 0 && s.onlyUpkeep(ctx, p) == nil {
 		return false, fmt.Errorf("%s has transactions that %s lacks (%s): --clone saves its data and copies that of %[2]s", s.Name, p.Name, own)
 	}
 	if willClone {

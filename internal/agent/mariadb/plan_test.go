@@ -10,7 +10,7 @@ import (
 // planInit returns the outline of a plan, with the first words of each warning and note.
 func planInit(o InitOptions, withoutGTIDs bool) func(context.Context, *site) (any, error) {
 	return func(ctx context.Context, s *site) (any, error) {
-		s.survey(ctx)
+		s.probeAll(ctx)
 		s.self.Anonymous = withoutGTIDs
 		p, err := s.plan(ctx, o, o.Primary)
 		words := []string{p.Primary + " leads" + when(p.Clone, ", clone") + when(len(p.Changes) > 0, ", restart") + when(p.needsConsent, ", consent")}
@@ -69,7 +69,7 @@ func TestPlanForAMember(t *testing.T) {
 func TestPairSplitsAfterItsLastWrite(t *testing.T) {
 	const story = masterMaster + ", db1 lags, db2 commits"
 	play(t, func(ctx context.Context, s *site) (any, error) {
-		s.survey(ctx)
+		s.probeAll(ctx)
 		return "", s.self.drainSource(ctx)
 	}, []scenario{
 		{"db1 of 2", story + ", db2 lags, db1 catches up after 2s", "", "db1 follows db2 writable io-stopped sql-stopped"},

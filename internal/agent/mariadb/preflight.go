@@ -18,7 +18,7 @@ func (c *Cluster) Preflight(ctx context.Context, to string) (*Preflight, error) 
 	if _, err := c.servers.named(to); err != nil {
 		return nil, err
 	}
-	c.survey(ctx)
+	c.probeAll(ctx)
 	old := c.self
 	switch err := c.needSelf(); {
 	case err != nil:
@@ -28,7 +28,7 @@ func (c *Cluster) Preflight(ctx context.Context, to string) (*Preflight, error) 
 	case old.Name == to:
 		return nil, fmt.Errorf("%s is the primary already", to)
 	}
-	if err := old.look(ctx); err != nil { // or a replica could seem to be ahead of it
+	if err := old.refresh(ctx); err != nil { // or a replica could seem to be ahead of it
 		return nil, err
 	}
 	next, err := c.servers.successor(old, to)

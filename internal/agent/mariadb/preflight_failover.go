@@ -18,37 +18,37 @@ func (c *Cluster) PreflightFailover(ctx context.Context, to string) (*wire.Failo
 	if _, err := c.servers.named(to); to != "" && err != nil {
 		return nil, err
 	}
-	c.surveyWitnesses(ctx)
-	if err := c.seePrimary(); err != nil {
+	c.probeForFailover(ctx)
+	if err := c.checkPrimaryLogin(); err != nil {
 		return nil, err
 	}
 	if p := c.servers.writer(); p != nil {
 		before := p.Record.Heartbeat
-		if session.Poll(ctx, commitLimit, func() (bool, error) { err := p.look(ctx); return p.Record.Heartbeat != before, err }) == nil {
+		if session.Poll(ctx, commitLimit, func() (bool, error) { err := p.refresh(ctx); return p.Record.Heartbeat != before, err }) == nil {
 			return nil, fmt.Errorf("the primary %s works: move it with a switchover", p.Name)
 		}
-		p.drop(decide.ErrCantCommit)
+		p.markDown(decide.ErrCantCommit)
 	}
 	next, _, err := c.elect(ctx, Operator{To: to})
 	if err != nil {
 		return nil, err
 	}
 	if r := decide.FinalRecord(c.servers.states()); r != nil && decide.NeedsVote(c.servers.states(), &next.State, r) {
-		if err := c.wouldConsent(ctx, r); err != nil {
+		if err := c.predictVote(ctx, r); err != nil {
 			return nil, &LossError{decide.Candidate{Name: next.Name, Risks: []string{decide.AloneRisk(r.Name, err)}}}
 		}
 	}
 	newest := next
 	next = cmp.Or(c.standIn(next), next)
-	replicas := c.servers.usable().without(next).where(func(s *server) bool { return !s.Broken() && len(s.own(newest.FullHistory())) == 0 })
+	replicas := c.servers.usable().without(next).where(func(s *server) bool { return !s.Broken() && len(s.extraGTIDs(newest.FullHistory())) == 0 })
 	return &wire.FailoverPreflight{
 		From: c.servers.latest().Name, To: next.Name, Behind: next.Applied.Behind(newest.Received()),
 		Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names(),
 	}, nil
 }
 
-// wouldConsent returns an error if the store shows that the arbiters won't vote to replace the primary of r.
-func (c *Cluster) wouldConsent(ctx context.Context, r *topology.Record) error {
+// predictVote returns an error if the store shows that the arbiters won't vote to replace the primary of r.
+func (c *Cluster) predictVote(ctx context.Context, r *topology.Record) error {
 	q, err := c.needQuorum()
 	if err != nil {
 		return err

@@ -11,9 +11,9 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
-// open makes s writable as the primary. It turns semi-sync on if mode says that commits wait for a replica (notAlone), and
+// openAsPrimary makes s writable as the primary. It turns semi-sync on if mode says that commits wait for a replica (NotAlone), and
 // off otherwise.
-func (s *server) open(ctx context.Context, mode topology.AloneMode) error {
+func (s *server) openAsPrimary(ctx context.Context, mode topology.AloneMode) error {
 	statement := s.Spell("SET GLOBAL rpl_semi_sync_slave_enabled=0, GLOBAL rpl_semi_sync_master_enabled=?, GLOBAL read_only=0")
 	if s.Writable {
 		return s.Do(ctx, "allow writes", statement, mode == topology.NotAlone)
@@ -30,9 +30,9 @@ func (s *server) allowWrites(ctx context.Context, statement string, args ...any)
 	return s.Do(ctx, "allow writes", statement, args...)
 }
 
-// shut turns read_only on, which waits for the commits in progress. It fails with sqlconn.CodeLockWait if they don't end within
+// makeReadOnly turns read_only on, which waits for the commits in progress. It fails with sqlconn.CodeLockWait if they don't end within
 // 2 seconds.
-func (s *server) shut(ctx context.Context) error {
+func (s *server) makeReadOnly(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second+session.AnswerTimeout)
 	defer cancel()
 	return s.control(ctx, "stop writes", "SET lock_wait_timeout=2; SET GLOBAL read_only=1; SET lock_wait_timeout=30")
@@ -41,7 +41,7 @@ func (s *server) shut(ctx context.Context) error {
 // clients is the SQL after FROM that selects the applications' connections from the process list.
 const clients = `information_schema.processlist WHERE host LIKE '%:%' AND user NOT LIKE 'drover\_%' AND command NOT LIKE 'Binlog%'`
 
-// dropClients kills the applications' sessions, whose open transactions would block replication. Call shut first:
+// dropClients kills the applications' sessions, whose open transactions would block replication. Call makeReadOnly first:
 // killing a session that waits for a replica lets its commit through.
 func (s *server) dropClients(ctx context.Context) {
 	ids, _ := s.Column(ctx, "id", "SELECT id FROM "+clients) // TCP keepalive ends those that we miss
@@ -56,7 +56,7 @@ func (c *Cluster) protect(ctx context.Context, s *server) error {
 	if err := s.control(ctx, "turn semi-sync on", "SET GLOBAL rpl_semi_sync_master_enabled=1"); err != nil {
 		return err
 	}
-	return c.aside(ctx, s, func(s *server) error { return s.markAlone(ctx, topology.NotAlone) })
+	return c.withSession(ctx, s, func(s *server) error { return s.markAlone(ctx, topology.NotAlone) })
 }
 
 var errNoWriter = errors.New("no primary is taking writes: see drover mariadb status")
@@ -64,7 +64,7 @@ var errNoWriter = errors.New("no primary is taking writes: see drover mariadb st
 // Alone lets the primary commit without a replica, until one has come back and caught up. It returns the primary's name.
 // force is the operator's promise that the servers which don't answer are down, and were not promoted.
 func (c *Cluster) Alone(ctx context.Context, force bool) (string, error) {
-	c.survey(ctx)
+	c.probeAll(ctx)
 	if err := c.lockAll(ctx); err != nil {
 		return "", err
 	}
@@ -79,7 +79,7 @@ func (c *Cluster) Alone(ctx context.Context, force bool) (string, error) {
 		return "", fmt.Errorf("%s can't go on alone: %s", p.Name, outdatedCure)
 	}
 	if l := c.servers.refusing(); len(l) > 0 && !force {
-		return "", c.unseen(l[0], l[0].Err)
+		return "", c.refusalError(l[0], l[0].Err)
 	}
 	if silent := c.servers.silent(); len(silent) > 0 && !force {
 		return "", fmt.Errorf("can't reach %s: make sure that %s is down there and was not promoted, then add --force", silent, c.Flavor())
@@ -88,7 +88,7 @@ func (c *Cluster) Alone(ctx context.Context, force bool) (string, error) {
 		return "", err
 	}
 	if _, _, auto := p.Record.Term(); auto && len(c.servers.silent()) > 0 { // or a replica that is only cut off could take over
-		if err := c.recordAlone(ctx, p); err != nil {
+		if err := c.voteAlone(ctx, p); err != nil {
 			c.notify("The cluster has not agreed (%v). If a replica is only cut off, it may take over and lose commits.", err)
 		}
 	}
@@ -110,15 +110,15 @@ func (c *Cluster) goAlone(ctx context.Context, p *server, planned bool) error {
 			return err
 		}
 	}
-	if err := p.open(ctx, mode); err != nil {
+	if err := p.openAsPrimary(ctx, mode); err != nil {
 		return err
 	}
-	return c.aside(ctx, p, func(p *server) error { return p.markAlone(ctx, mode) })
+	return c.withSession(ctx, p, func(p *server) error { return p.markAlone(ctx, mode) })
 }
 
 // EndAlone makes the primary wait for a replica again, and returns its name.
 func (c *Cluster) EndAlone(ctx context.Context) (string, error) {
-	c.survey(ctx)
+	c.probeAll(ctx)
 	if err := c.lockAll(ctx); err != nil {
 		return "", err
 	}
@@ -127,7 +127,7 @@ func (c *Cluster) EndAlone(ctx context.Context) (string, error) {
 		return "", errNoWriter
 	}
 	for _, s := range c.servers.usable() {
-		if s.Follows(p.Address) && s.Source.Running() && s.enlist(ctx, p.Applied, connectLimit) == nil {
+		if s.Follows(p.Address) && s.Source.Running() && s.becomeWitness(ctx, p.Applied, connectLimit) == nil {
 			return p.Name, c.protect(ctx, p)
 		}
 	}

@@ -41,7 +41,7 @@ func TestEndAlone(t *testing.T) {
 // Its session has ended, and with it the lock.
 func TestServerCountsAsDownAfterAFailedWrite(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
-		s.survey(ctx)
+		s.probeAll(ctx)
 		wantError(s.t, s.self.markAlone(ctx, topology.Alone), "refused")
 		return s.servers.silent(), nil
 	}, []scenario{{"db1 of 2", "db1 refuses SET alone", "db1", ""}})

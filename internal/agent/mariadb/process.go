@@ -83,14 +83,14 @@ func (c *Cluster) restartProcess(ctx context.Context) error {
 	if _, err := c.Seal(ctx); err != nil {
 		return err
 	}
-	c.self.drop(errNotAsked)
+	c.self.markDown(errNotConnected)
 	cmd := exec.CommandContext(ctx, c.config.Restart[0], c.config.Restart[1:]...)
 	cmd.WaitDelay = time.Second // the server may inherit the command's output
 	if err := run(cmd); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		return fmt.Errorf("restart %s: %w", c.Flavor(), err)
 	}
 	_ = session.Poll(ctx, startLimit, func() (bool, error) { // lockSelf says why it does not answer
-		c.visit(ctx, c.self)
+		c.probe(ctx, c.self)
 		return c.self.Err == nil, nil
 	})
 	return c.lockSelf(ctx)

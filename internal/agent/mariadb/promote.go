@@ -28,18 +28,20 @@ type Move = wire.Move
 func (c *Cluster) promote(ctx context.Context, next, old *server) (Move, error) {
 	c.meter.Begin("promoting "+next.Name, 0, "")
 	last, others := c.servers.latest(), c.servers.usable().without(next)
-	followers := others.where(func(s *server) bool { return !s.Writable && !s.Stranded() && len(s.own(s.shared(next))) == 0 })
-	if err := c.release(ctx, next, followers); err != nil {
+	followers := others.where(func(s *server) bool {
+		return !s.Writable && !s.Stranded() && len(s.extraGTIDs(s.sharedHistory(next))) == 0
+	})
+	if err := c.endReplication(ctx, next, followers); err != nil {
 		return Move{}, unclaimedError{err}
 	}
-	mode, wait, err := c.gather(ctx, followers, next)
-	if mode == topology.Alone && old != nil && old.look(ctx) == nil {
+	mode, wait, err := c.attachFollowers(ctx, followers, next)
+	if mode == topology.Alone && old != nil && old.refresh(ctx) == nil {
 		err = errors.Join(err, fmt.Errorf("no server can replicate from %s: %s", next.Name, cmp.Or(old.Source.IOError, "see its error log")))
 	}
 	if err != nil {
 		err = unclaimedError{err}
-	} else if err = c.claimOrNot(ctx, next, last.Epoch, mode); err == nil {
-		err = next.open(ctx, mode)
+	} else if err = c.claimPrimary(ctx, next, last.Epoch, mode); err == nil {
+		err = next.openAsPrimary(ctx, mode)
 	}
 	wait()
 	if err != nil {
@@ -49,9 +51,9 @@ func (c *Cluster) promote(ctx context.Context, next, old *server) (Move, error) 
 	return Move{From: last.Name, To: next.Name, Changed: true, Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names()}, nil
 }
 
-// release ends replication on the future primary (next), and on the servers that can't become its replicas, which are those
+// endReplication ends replication on the future primary (next), and on the servers that can't become its replicas, which are those
 // not in followers.
-func (c *Cluster) release(ctx context.Context, next *server, followers servers) error {
+func (c *Cluster) endReplication(ctx context.Context, next *server, followers servers) error {
 	for _, s := range c.servers.usable().without(next).without(followers...) {
 		if err := s.detach(ctx); err != nil {
 			return err
@@ -65,38 +67,38 @@ func (c *Cluster) release(ctx context.Context, next *server, followers servers) 
 	if err := next.stopReplica(ctx, "end replication", "RESET SLAVE ALL; SET GLOBAL rpl_semi_sync_master_enabled=0"); err != nil {
 		return err
 	}
-	return next.look(ctx)
+	return next.refresh(ctx)
 }
 
-// claimOrNot records the server next as the primary in drover.state. It wraps an error in an unclaimedError only if that
+// claimPrimary records the server next as the primary in drover.state. It wraps an error in an unclaimedError only if that
 // write certainly failed: MariaDB returned an error, and the server's row still does not name it as the primary.
-func (c *Cluster) claimOrNot(ctx context.Context, next *server, after uint64, mode topology.AloneMode) error {
+func (c *Cluster) claimPrimary(ctx context.Context, next *server, after uint64, mode topology.AloneMode) error {
 	err := next.claim(ctx, after, mode)
 	if !sqlconn.IsServerError(err) {
 		return err
 	}
-	if c.visit(ctx, next); next.Err == nil && (servers{next}).lock(ctx, session.AnswerTimeout) == nil && next.Usable() && !next.ClaimsPrimary() {
+	if c.probe(ctx, next); next.Err == nil && (servers{next}).lock(ctx, session.AnswerTimeout) == nil && next.Usable() && !next.ClaimsPrimary() {
 		return unclaimedError{err}
 	}
 	return err
 }
 
-// finish completes a promotion that was interrupted after p became writable: it points the remaining servers at p.
-func (c *Cluster) finish(ctx context.Context, p *server) (Move, error) {
+// finishPromotion completes a promotion that was interrupted after p became writable: it points the remaining servers at p.
+func (c *Cluster) finishPromotion(ctx context.Context, p *server) (Move, error) {
 	move := Move{From: p.Name, To: p.Name}
 	for _, s := range c.servers.usable().without(p) {
-		if s.halfTurned(p) {
+		if s.halfAttached(p) {
 			if err := s.dialect.startApplier(ctx, s); err != nil {
 				return move, err
 			}
 		}
-		if !p.SemiSync || s.Writable || s.Follows(p.Address) || s.Stranded() || len(s.own(s.shared(p))) > 0 {
+		if !p.SemiSync || s.Writable || s.Follows(p.Address) || s.Stranded() || len(s.extraGTIDs(s.sharedHistory(p))) > 0 {
 			continue
 		}
 		if err := c.repoint(ctx, s, p); err != nil {
 			return move, err
 		}
-		if err := s.enlist(ctx, p.Applied, session.StatementTimeout); err != nil {
+		if err := s.becomeWitness(ctx, p.Applied, session.StatementTimeout); err != nil {
 			return move, err
 		}
 		move.Replicas = append(move.Replicas, s.Name)
@@ -104,16 +106,16 @@ func (c *Cluster) finish(ctx context.Context, p *server) (Move, error) {
 	return move, nil
 }
 
-// gather makes the followers replicate from the new primary (next), in parallel. It returns the mode notAlone as soon as one
+// attachFollowers makes the followers replicate from the new primary (next), in parallel. It returns the mode NotAlone as soon as one
 // of them acknowledges commits, or the mode alone if all have failed. The returned function blocks until the remaining
 // followers are done.
-func (c *Cluster) gather(ctx context.Context, followers servers, next *server) (mode topology.AloneMode, wait func(), err error) {
+func (c *Cluster) attachFollowers(ctx context.Context, followers servers, next *server) (mode topology.AloneMode, wait func(), err error) {
 	var all sync.WaitGroup
 	next = new(*next) // the caller may refresh its facts while followers still read them
 	results := make(chan error, len(followers))
 	for _, s := range followers {
 		all.Go(func() {
-			results <- c.turn(ctx, s, next)
+			results <- c.attachFollower(ctx, s, next)
 			_ = s.dialect.startApplier(ctx, s) // its agent tries again
 		})
 	}
@@ -130,13 +132,13 @@ func (c *Cluster) gather(ctx context.Context, followers servers, next *server) (
 	return topology.Alone, all.Wait, nil
 }
 
-func (c *Cluster) turn(ctx context.Context, s, next *server) error {
+func (c *Cluster) attachFollower(ctx context.Context, s, next *server) error {
 	if !s.Witness && s.Source.Host == "" && s.Applied.Behind(next.Applied) == 0 { // the old primary need not connect twice
 		if err := s.setWitness(ctx, true); err != nil {
 			return err
 		}
 	}
-	if err := c.listen(ctx, s, next); err != nil {
+	if err := c.receiveFrom(ctx, s, next); err != nil {
 		return err
 	}
 	if !s.Witness { // enlist needs both threads
@@ -144,5 +146,5 @@ func (c *Cluster) turn(ctx context.Context, s, next *server) error {
 			return err
 		}
 	}
-	return s.enlist(ctx, next.Applied, session.StatementTimeout)
+	return s.becomeWitness(ctx, next.Applied, session.StatementTimeout)
 }

@@ -67,8 +67,8 @@ func (c *Cluster) closeQuorum() {
 	c.quorum, c.ownsQuorum = nil, false
 }
 
-// ask returns nil once the arbiters have given the term of r this outcome.
-func (c *Cluster) ask(ctx context.Context, r *topology.Record, outcome arbiter.Outcome) error {
+// requestVote returns nil once the arbiters have given the term of r this outcome.
+func (c *Cluster) requestVote(ctx context.Context, r *topology.Record, outcome arbiter.Outcome) error {
 	q, err := c.needQuorum()
 	if err != nil {
 		return err
@@ -98,10 +98,10 @@ func (c *Cluster) beginTerm(ctx context.Context, p *server) error {
 	if err != nil {
 		return err
 	}
-	asking, cancel := context.WithTimeout(ctx, voteTimeout)
+	listCtx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
-	state, err := q.session.Store().List(asking, q.Prefix())
-	if err := errors.Join(err, p.look(ctx)); err != nil {
+	state, err := q.session.Store().List(listCtx, q.Prefix())
+	if err := errors.Join(err, p.refresh(ctx)); err != nil {
 		return err
 	}
 	if !p.Protected() || !p.canCommit() {
@@ -119,10 +119,10 @@ func (c *Cluster) beginTerm(ctx context.Context, p *server) error {
 	return c.announce(ctx, p, arbiter.Open)
 }
 
-// handOnTerms starts the first term of a server that has just become the primary, or announces that it is alone. Its
+// beginFirstTerm starts the first term of a server that has just become the primary, or announces that it is alone. Its
 // agent would do so too, but perhaps only after the old primary has shut down.
-func (c *Cluster) handOnTerms(ctx context.Context, p *server) {
-	if !c.config.AutoFailover || p.look(ctx) != nil {
+func (c *Cluster) beginFirstTerm(ctx context.Context, p *server) {
+	if !c.config.AutoFailover || p.refresh(ctx) != nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
@@ -136,20 +136,20 @@ func (c *Cluster) handOnTerms(ctx context.Context, p *server) {
 
 // endTerms deletes the note about terms on the primary p, after failover auto was turned off.
 func (c *Cluster) endTerms(ctx context.Context, p *server) error {
-	return c.aside(ctx, p, func(p *server) error {
+	return c.withSession(ctx, p, func(p *server) error {
 		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()
-		return p.replicate(ctx, "record that failover is manual", "DELETE FROM drover.notes WHERE name=?", topology.TermsNote)
+		return p.writeLogged(ctx, "record that failover is manual", "DELETE FROM drover.notes WHERE name=?", topology.TermsNote)
 	})
 }
 
-// consent asks the arbiters whether next may replace the primary of the record r, if that needs a vote. Without their
+// voteToReplace asks the arbiters whether next may replace the primary of the record r, if that needs a vote. Without their
 // consent the election decides again. consent returns the risks that it has accepted.
-func (c *Cluster) consent(ctx context.Context, e Election, next *server, r *topology.Record, risks []string) ([]string, error) {
+func (c *Cluster) voteToReplace(ctx context.Context, e Election, next *server, r *topology.Record, risks []string) ([]string, error) {
 	if r == nil || !decide.NeedsVote(c.servers.states(), &next.State, r) {
 		return risks, nil
 	}
-	err := c.ask(ctx, r, arbiter.Replace)
+	err := c.requestVote(ctx, r, arbiter.Replace)
 	if err == nil {
 		return risks, nil
 	}

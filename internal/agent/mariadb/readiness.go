@@ -65,9 +65,9 @@ func (c *Cluster) explainFailover(ctx context.Context, s *Status, failure string
 	if err == nil {
 		v := q.view(&c.config, c.servers, c.self, read(q))
 		if p := c.servers.writer(); p != nil && !v.StoreDown {
-			asking, cancel := context.WithTimeout(ctx, statusTimeout)
+			readCtx, cancel := context.WithTimeout(ctx, statusTimeout)
 			defer cancel()
-			machines, err := q.census.Read(asking)
+			machines, err := q.census.Read(readCtx)
 			v.StoreDown, v.QuorumRisk = err != nil, decide.QuorumRisk(&machines, &p.State, v.Arbiters)
 		}
 		explain(v, s, failure)

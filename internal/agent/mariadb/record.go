@@ -47,9 +47,9 @@ func readRecord(ctx context.Context, s *session.Session) (topology.Record, error
 	return rec, err
 }
 
-// replicate runs statements with the binary log on, so that the replicas run them too.
-func (s *server) replicate(ctx context.Context, step, statements string, args ...any) error {
-	err := s.write(ctx, step, "SET sql_log_bin=1; "+statements+"; SET sql_log_bin=0", args...)
+// writeLogged runs statements with the binary log on, so that the replicas run them too.
+func (s *server) writeLogged(ctx context.Context, step, statements string, args ...any) error {
+	err := s.writeLocal(ctx, step, "SET sql_log_bin=1; "+statements+"; SET sql_log_bin=0", args...)
 	if err != nil {
 		s.Close() // nothing else may run with the log on
 		s.Err = err
@@ -62,14 +62,14 @@ func (s *server) replicate(ctx context.Context, step, statements string, args ..
 // other.
 func (s *server) claim(ctx context.Context, after uint64, mode topology.AloneMode) error {
 	if s.Stranded() { // its position is the one that counts from now on
-		if err := s.write(ctx, "drop its mark", "DELETE FROM drover.notes WHERE name=?", topology.StrandedNote); err != nil {
+		if err := s.writeLocal(ctx, "drop its mark", "DELETE FROM drover.notes WHERE name=?", topology.StrandedNote); err != nil {
 			return err
 		}
 	}
-	return s.replicate(ctx, "record the new primary", "REPLACE INTO drover.state (id, format, epoch, name, server_id, alone, fork) VALUES (1, ?, ?, ?, ?, ?, ?)",
+	return s.writeLogged(ctx, "record the new primary", "REPLACE INTO drover.state (id, format, epoch, name, server_id, alone, fork) VALUES (1, ?, ?, ?, ?, ?, ?)",
 		recordFormat, max(after+1, uint64(time.Now().UnixMilli())), s.Name, s.ID, mode, s.History.String())
 }
 
 func (s *server) markAlone(ctx context.Context, mode topology.AloneMode) error {
-	return s.replicate(ctx, "record whether it is alone", "UPDATE drover.state SET alone=?", mode)
+	return s.writeLogged(ctx, "record whether it is alone", "UPDATE drover.state SET alone=?", mode)
 }

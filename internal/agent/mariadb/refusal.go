@@ -14,15 +14,15 @@ func (l servers) refusing() servers {
 	return l.where(func(s *server) bool { return session.IsRefusal(s.Err) })
 }
 
-// seePrimary returns an error with advice if the primary refuses the login.
-func (c *Cluster) seePrimary() error {
+// checkPrimaryLogin returns an error with advice if the primary refuses the login.
+func (c *Cluster) checkPrimaryLogin() error {
 	if p := decide.RefusingPrimary(c.servers.states()); p != nil {
-		return c.unseen(c.servers.owner(p), p.Err)
+		return c.refusalError(c.servers.owner(p), p.Err)
 	}
 	return nil
 }
 
-func (c *Cluster) unseen(s *server, refusal error) error {
+func (c *Cluster) refusalError(s *server, refusal error) error {
 	return fmt.Errorf("%s refuses the login, and may be taking writes: %s", s.Name, c.refusalCure(s, refusal))
 }
 
@@ -63,11 +63,11 @@ func (c *Cluster) tryLogins(ctx context.Context) {
 		return
 	}
 	c.loginsAt = time.Now()
-	c.servers.usable().atOnce(func(s *server) {
+	c.servers.usable().inParallel(func(s *server) {
 		second := newServer(s.Member)
 		second.polls = s.polls
-		c.visit(ctx, second)
+		c.probe(ctx, second)
 		s.LoginErr = second.Err
-		second.drop(errNotAsked)
+		second.markDown(errNotConnected)
 	})
 }

@@ -33,7 +33,7 @@ func TestAgentNoticesThatNewLoginsFail(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
 		var seen []int
 		for range 5 {
-			s.survey(ctx)
+			s.probeAll(ctx)
 			s.tryLogins(ctx)
 			seen = append(seen, len(s.loginProblems()))
 			time.Sleep(loginEvery / 2)

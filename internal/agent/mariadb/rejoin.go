@@ -40,7 +40,7 @@ func (c *Cluster) Rejoin(ctx context.Context, forceClone bool) (Joined, error) {
 }
 
 func (c *Cluster) rejoin(ctx context.Context, forceClone bool) (Joined, error) {
-	c.survey(ctx)
+	c.probeAll(ctx)
 	if err := c.lockSelf(ctx); err != nil {
 		return Joined{}, err
 	}
@@ -78,7 +78,7 @@ func (c *Cluster) needWriter(ctx context.Context) (*server, error) {
 	if slices.ContainsFunc(c.servers.silent(), func(source *server) bool { return s.Follows(source.Address) }) && p.Record.Epoch <= s.Record.Epoch && len(c.servers.witnesses(p)) == 0 && p.SemiSync {
 		return nil, fmt.Errorf("%s replicates from %s, which does not answer and may have replaced %s: see drover mariadb status", s.Name, s.Source.Host, p.Name)
 	}
-	if err := p.look(ctx); err != nil {
+	if err := p.refresh(ctx); err != nil {
 		return nil, err
 	}
 	if !p.Writable || !p.ClaimsPrimary() {
@@ -91,7 +91,7 @@ func (c *Cluster) needWriter(ctx context.Context) (*server, error) {
 // holds only the local server's advisory lock, so a long clone does not hold up a failover.
 func (c *Cluster) join(ctx context.Context, forceClone bool) (Joined, error) {
 	s := c.self
-	if err := c.stepDown(ctx); err != nil {
+	if err := c.demoteSelf(ctx); err != nil {
 		return Joined{}, err
 	}
 	p, err := c.needWriter(ctx)
@@ -117,7 +117,7 @@ func (c *Cluster) join(ctx context.Context, forceClone bool) (Joined, error) {
 			return j, err
 		}
 	}
-	if !s.Cloning && (j.Cloned || len(s.own(s.shared(p))) > 0) {
+	if !s.Cloning && (j.Cloned || len(s.extraGTIDs(s.sharedHistory(p))) > 0) {
 		if err := c.rescue(ctx, p, &j); err != nil {
 			return j, err
 		}
@@ -142,20 +142,20 @@ func (c *Cluster) join(ctx context.Context, forceClone bool) (Joined, error) {
 	return j, err
 }
 
-// stepDown makes the local server read-only. An old primary whose commits wait for a replica has to be killed for that.
-func (c *Cluster) stepDown(ctx context.Context) error {
+// demoteSelf makes the local server read-only. An old primary whose commits wait for a replica has to be killed for that.
+func (c *Cluster) demoteSelf(ctx context.Context) error {
 	s := c.self
 	if !s.Writable && !s.SemiSync {
 		return nil
 	}
-	if err := s.look(ctx); err != nil {
+	if err := s.refresh(ctx); err != nil {
 		return err
 	}
 	if !s.Waiting {
-		err := s.shut(ctx)
+		err := s.makeReadOnly(ctx)
 		if err == nil {
 			s.dropClients(ctx)
-			return s.look(ctx)
+			return s.refresh(ctx)
 		}
 		if !s.SemiSync || ctx.Err() != nil {
 			return err
@@ -171,7 +171,7 @@ func (c *Cluster) stepDown(ctx context.Context) error {
 // local lock.
 func (c *Cluster) follow(ctx context.Context, p *server) error {
 	s := c.self
-	if err := s.look(ctx); err != nil {
+	if err := s.refresh(ctx); err != nil {
 		return err
 	}
 	if !s.Follows(p.Address) || !s.Source.Running() || !s.Source.ByGTID || s.Source.Port != c.config.AdminPort {
@@ -179,7 +179,7 @@ func (c *Cluster) follow(ctx context.Context, p *server) error {
 			return err
 		}
 	}
-	if err := c.enlistSelf(ctx, p, session.Forever); err != nil {
+	if err := c.makeSelfWitness(ctx, p, session.Forever); err != nil {
 		return err
 	}
 	// Catching up can take long, and needs no lock.
@@ -197,7 +197,7 @@ func (c *Cluster) follow(ctx context.Context, p *server) error {
 		}
 		p.Close()
 	}
-	return c.apply(ctx, s, p.Applied, session.Forever)
+	return c.awaitApplied(ctx, s, p.Applied, session.Forever)
 }
 
 // repoint makes s replicate from p. That discards the relay log, which may hold acknowledged commits. So it turns semi-sync
@@ -206,5 +206,5 @@ func (c *Cluster) repoint(ctx context.Context, s, p *server) error {
 	if err := s.stopReplica(ctx, "stop replication", "SET GLOBAL rpl_semi_sync_slave_enabled=0"); err != nil {
 		return err
 	}
-	return c.point(ctx, s, p)
+	return c.replicateFrom(ctx, s, p)
 }

@@ -16,20 +16,20 @@ const connectLimit = 15 * time.Second
 
 var errNeedsClone = errors.New("the primary's binary logs do not continue where this server stopped")
 
-// point makes s replicate from primary. This discards its relay log.
-func (c *Cluster) point(ctx context.Context, s, primary *server) error {
-	if err := c.listen(ctx, s, primary); err != nil {
+// replicateFrom makes s replicate from primary. This discards its relay log.
+func (c *Cluster) replicateFrom(ctx context.Context, s, primary *server) error {
+	if err := c.receiveFrom(ctx, s, primary); err != nil {
 		return err
 	}
 	return s.dialect.startApplier(ctx, s)
 }
 
-// listen is the first half of point: s then receives from primary, but may not apply yet.
-func (c *Cluster) listen(ctx context.Context, s, primary *server) error {
+// receiveFrom is the first half of replicateFrom: s then receives from primary, but may not apply yet.
+func (c *Cluster) receiveFrom(ctx context.Context, s, primary *server) error {
 	if err := s.stopReplica(ctx, "stop replication", "SET GLOBAL rpl_semi_sync_master_enabled=0"); err != nil {
 		return err
 	}
-	if err := s.look(ctx); err != nil {
+	if err := s.refresh(ctx); err != nil {
 		return err
 	}
 	_ = s.parkEvents(ctx) // its agent tries again, and reports it
@@ -60,8 +60,8 @@ func (mariaDB) changeSource(ctx context.Context, c *Cluster, s, primary *server)
 
 func (mariaDB) startApplier(context.Context, *server) error { return nil }
 
-// halfTurned reports whether a promotion of p has ended between listen and startApplier on the MySQL replica s.
-func (s *server) halfTurned(p *server) bool {
+// halfAttached reports whether a promotion of p has ended between receiveFrom and startApplier on the MySQL replica s.
+func (s *server) halfAttached(p *server) bool {
 	return s.UUID != "" && s.Follows(p.Address) && s.Record.Epoch < p.Record.Epoch && s.Source.IO != "No" && !s.Source.Applying && !s.Broken()
 }
 
@@ -81,11 +81,11 @@ func (s *server) detach(ctx context.Context) error {
 	return s.stopReplica(ctx, "end replication", "SET GLOBAL rpl_semi_sync_slave_enabled=0; RESET SLAVE ALL")
 }
 
-// receive waits up to limit until s is connected to its source and has received position, applied or not.
-func (s *server) receive(ctx context.Context, position gtid.List, limit time.Duration) error {
+// awaitReceived waits up to limit until s is connected to its source and has received position, applied or not.
+func (s *server) awaitReceived(ctx context.Context, position gtid.List, limit time.Duration) error {
 	connected := time.Now()
 	return session.Poll(ctx, limit, func() (bool, error) {
-		switch err := s.look(ctx); {
+		switch err := s.refresh(ctx); {
 		case err != nil:
 			return false, err
 		case s.Source.IO == "Yes":
@@ -100,13 +100,13 @@ func (s *server) receive(ctx context.Context, position gtid.List, limit time.Dur
 	})
 }
 
-// enlist waits up to limit until the replica s has received position, its primary's current GTID position. It then turns
+// becomeWitness waits up to limit until the replica s has received position, its primary's current GTID position. It then turns
 // semi-sync on, so that s acknowledges the primary's commits.
-func (s *server) enlist(ctx context.Context, position gtid.List, limit time.Duration) error {
+func (s *server) becomeWitness(ctx context.Context, position gtid.List, limit time.Duration) error {
 	if s.Stranded() {
 		return fmt.Errorf("%s: %w", s.Name, errNeedsClone)
 	}
-	if err := s.receive(ctx, position, limit); err != nil || s.Witness && s.Acking {
+	if err := s.awaitReceived(ctx, position, limit); err != nil || s.Witness && s.Acking {
 		return err
 	}
 	if s.Acking {
@@ -120,7 +120,7 @@ func (s *server) enlist(ctx context.Context, position gtid.List, limit time.Dura
 	if err != nil {
 		return err
 	}
-	return s.receive(ctx, position, limit)
+	return s.awaitReceived(ctx, position, limit)
 }
 
 var errNotApplying = errors.New("has stopped applying transactions")
@@ -129,12 +129,12 @@ func (s *server) applyError() error {
 	return fmt.Errorf("%s %w: %q", s.Name, errNotApplying, s.Source.SQLError)
 }
 
-// apply waits up to limit until s has applied position, and reports the progress.
-func (c *Cluster) apply(ctx context.Context, s *server, position gtid.List, limit time.Duration) error {
+// awaitApplied waits up to limit until s has applied position, and reports the progress.
+func (c *Cluster) awaitApplied(ctx context.Context, s *server, position gtid.List, limit time.Duration) error {
 	total := int64(s.Applied.Behind(position))
 	c.meter.Begin(s.Name+" is catching up", total, "transactions")
 	return session.Poll(ctx, limit, func() (bool, error) {
-		if err := s.look(ctx); err != nil {
+		if err := s.refresh(ctx); err != nil {
 			return false, err
 		}
 		left := int64(s.Applied.Behind(position))
@@ -154,7 +154,7 @@ func (c *Cluster) applyRelayLog(ctx context.Context, s *server) error {
 			return err
 		}
 	}
-	return c.apply(ctx, s, position, session.Forever)
+	return c.awaitApplied(ctx, s, position, session.Forever)
 }
 
 // resumeRelayLog goes by file and position. With GTIDs, START SLAVE would delete the relay log, the only copy of its commits.

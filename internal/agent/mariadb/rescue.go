@@ -33,7 +33,7 @@ func (c *Cluster) rescue(ctx context.Context, p *server, j *Joined) (err error) 
 	c.meter.Begin("saving what only "+s.Name+" has", 0, "")
 	var t tail
 	if !j.Cloned {
-		if t, err = s.dialect.findTail(ctx, s, s.shared(p)); err != nil {
+		if t, err = s.dialect.findTail(ctx, s, s.sharedHistory(p)); err != nil {
 			return fmt.Errorf("%s: read the binary log: %w", s.Name, err)
 		}
 	}

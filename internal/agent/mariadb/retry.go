@@ -7,8 +7,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 )
 
-// mostRescues is how many failed attempts to rejoin may each leave a file in the rescue folder. More could fill the disk.
-const mostRescues = 3
+// maxRescues is how many failed attempts to rejoin may each leave a file in the rescue folder. More could fill the disk.
+const maxRescues = 3
 
 // A rescuedError is the error of a rejoin that has saved data before it failed.
 type rescuedError struct{ error }
@@ -17,11 +17,11 @@ func (e rescuedError) Unwrap() error { return e.error }
 
 // A retry spaces the attempts at one action.
 type retry struct {
-	action   decide.Action
-	epoch    uint64
-	failures int
-	rescues  int
-	after    time.Time
+	action    decide.Action
+	epoch     uint64
+	failures  int
+	rescues   int
+	notBefore time.Time
 }
 
 // allows reports whether the action may run. Another action, or another primary, starts afresh.
@@ -29,12 +29,12 @@ func (r *retry) allows(now time.Time, a decide.Action, epoch uint64) bool {
 	if a != r.action || epoch != r.epoch {
 		*r = retry{action: a, epoch: epoch}
 	}
-	return r.rescues < mostRescues && !now.Before(r.after)
+	return r.rescues < maxRescues && !now.Before(r.notBefore)
 }
 
-// note records the result of an attempt. Even a success needs a pause, until the samples show it. A failed rejoin may have
+// record records the result of an attempt. Even a success needs a pause, until the samples show it. A failed rejoin may have
 // copied all data, so its pause doubles, up to about an hour.
-func (r *retry) note(now time.Time, err error) {
+func (r *retry) record(now time.Time, err error) {
 	pause := decideEvery
 	if err != nil {
 		pause = time.Second
@@ -46,5 +46,5 @@ func (r *retry) note(now time.Time, err error) {
 			r.rescues++
 		}
 	}
-	r.after = now.Add(pause)
+	r.notBefore = now.Add(pause)
 }

@@ -74,7 +74,7 @@ func (c *Cluster) loginToSource(ctx context.Context) error {
 	if p == nil || !s.Follows(p.Address) || !s.Source.Applying || s.Source.IO == "No" && (!p.Writable || len(c.servers.silent()) > 0) {
 		return errNoSource
 	}
-	if err := c.apply(ctx, s, s.Received(), relayLimit); err != nil {
+	if err := c.awaitApplied(ctx, s, s.Received(), relayLimit); err != nil {
 		return fmt.Errorf("%w: %w", errLagging, err)
 	}
 	if err := s.control(ctx, "stop receiving", "STOP SLAVE IO_THREAD"); err != nil {
@@ -83,7 +83,7 @@ func (c *Cluster) loginToSource(ctx context.Context) error {
 	if err := s.dialect.setSourcePassword(ctx, c, s, c.secret.password(replicaAccount)); err != nil {
 		return errors.Join(err, s.control(ctx, "receive again", "START SLAVE IO_THREAD"))
 	}
-	if err := s.receive(ctx, p.Applied, connectLimit); err != nil && !errors.Is(err, session.ErrTooSlow) {
+	if err := s.awaitReceived(ctx, p.Applied, connectLimit); err != nil && !errors.Is(err, session.ErrTooSlow) {
 		return err
 	}
 	_, err := s.unstick(ctx, p)

@@ -42,7 +42,7 @@ func (p *part) CheckSecret(ctx context.Context, path string) error {
 		return err
 	}
 	defer c.Close()
-	c.visit(ctx, c.self)
+	c.probe(ctx, c.self)
 	if s := c.self; s.Source.Host != "" && !s.Source.Applying {
 		return errNoSource
 	}

@@ -50,7 +50,7 @@ func follow(c secrets.Change, have ...secret) func(context.Context, *site) (any,
 		m.answers["WHERE user IN"] = []sqlconn.Row{{"id": "7", "host": "192.0.2.9:1"}, {"id": "8", "host": s.mocks[1].Address.String() + ":1"}}
 		login := "master_password='" + s.secret.password(replicaAccount)
 		seen := s.watchFor("alter", "USING '"+secret(c.New).hash(adminAccount), "login", login, "stranger", "CONNECTION 7", "db2", "CONNECTION 8")
-		s.survey(ctx)
+		s.probeAll(ctx)
 		if p.AppliedSecret("", c) == nil {
 			return nil, errors.New("confirmed too early")
 		}
@@ -92,7 +92,7 @@ func TestSecondaryPassword(t *testing.T) {
 	for want, hashes := range map[string][]string{"retain": {"new", "old"}, "discard": {"new"}} {
 		play(t, func(ctx context.Context, s *site) (any, error) {
 			seen := s.watchFor("retain", "'new' RETAIN", "discard", "'new'; ALTER USER 'u'@'h' DISCARD")
-			s.survey(ctx)
+			s.probeAll(ctx)
 			err := mySQL{}.setPasswords(ctx, s.self, "u", "h", []string{"old"}, hashes)
 			return strings.Join(*seen, " "), err
 		}, []scenario{{"db1 of 2", "", want, ""}})

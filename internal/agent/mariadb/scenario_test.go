@@ -35,7 +35,7 @@ func play(t *testing.T, command func(context.Context, *site) (any, error), scena
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
 				s := newSite(t, config, c.layout)
-				s.tell(c.story)
+				s.injectAll(c.story)
 				before := s.states()
 				value, err := command(ctx, s)
 				must.NoError(t, ctx.Err())
@@ -54,7 +54,7 @@ func play(t *testing.T, command func(context.Context, *site) (any, error), scena
 	}
 }
 
-func (s *site) tell(story string) {
+func (s *site) injectAll(story string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for step := range strings.SplitSeq(story, ", ") {

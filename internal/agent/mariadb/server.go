@@ -13,7 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// A server is a configured database server, our session with it, and its state as server.look last read it.
+// A server is a configured database server, our session with it, and its state as server.refresh last read it.
 type server struct {
 	topology.State
 	*session.Session
@@ -24,15 +24,15 @@ type server struct {
 
 // newServer returns a server that is not connected yet.
 func newServer(m Member) *server {
-	return &server{State: topology.State{Member: m, Err: errNotAsked}}
+	return &server{State: topology.State{Member: m, Err: errNotConnected}}
 }
 
 // verifies reports whether s and its client programs can verify the TLS certificate of the other server. That needs TLS and
 // MariaDB 11.4 or later on both. From 11.4 on clients verify by default, and 10.11 has no TLS by default.
 func (s *server) verifies(other *server) bool { return s.VerifiableTLS && other.VerifiableTLS }
 
-// look refreshes s.facts. If that fails, it sets s.err, and the server counts as down until it is reconnected.
-func (s *server) look(ctx context.Context) error {
+// refresh refreshes s.Facts. If that fails, it sets s.Err, and the server counts as down until it is reconnected.
+func (s *server) refresh(ctx context.Context) error {
 	if s.Err == nil {
 		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()
@@ -111,18 +111,18 @@ func filterIn(r sqlconn.Row) string {
 	return ""
 }
 
-// shared returns the part of the primary's GTID history that s may legitimately have. That is all of it, unless s has missed
+// sharedHistory returns the part of the primary's GTID history that s may legitimately have. That is all of it, unless s has missed
 // this primary's promotion. Then it is the history at the time of the promotion.
-func (s *server) shared(primary *server) gtid.List {
+func (s *server) sharedHistory(primary *server) gtid.List {
 	if s.Usable() && s.Record.Epoch < primary.Record.Epoch && !s.Follows(primary.Address) {
 		return primary.Record.Fork
 	}
 	return primary.History
 }
 
-// own returns the GTIDs in the history of s that the given history lacks. Each is the last of a run of transactions that
+// extraGTIDs returns the GTIDs in the history of s that the given history lacks. Each is the last of a run of transactions that
 // only s has.
-func (s *server) own(history gtid.List) gtid.List {
+func (s *server) extraGTIDs(history gtid.List) gtid.List {
 	if s.History.IsSet() {
 		return history.Lacks(s.History)
 	}

@@ -14,7 +14,7 @@ func TestOwnAfterRestore(t *testing.T) {
 	l := healthy(2)
 	topologytest.SetPosition(&l[0].Facts, 500)
 	l[0].Record.Epoch, l[0].Record.Fork, l[1].Source.Host = 6, gtid.List{{Domain: 0, Server: 1, Seq: 50}}, ""
-	if got := l[1].own(l[1].shared(l[0])).String(); got != "0-1-100" {
+	if got := l[1].extraGTIDs(l[1].sharedHistory(l[0])).String(); got != "0-1-100" {
 		t.Errorf("own transactions: %q", got)
 	}
 }
@@ -23,7 +23,7 @@ func TestOwnAfterRestore(t *testing.T) {
 func TestOwnLeavesOutForgottenPrimaries(t *testing.T) {
 	s := healthy(2)[1]
 	s.History = set(t, "0-9-10,0-2-50,0-1-100")
-	if got := s.own(s.Applied).String(); got != "0-2-50" {
+	if got := s.extraGTIDs(s.Applied).String(); got != "0-2-50" {
 		t.Errorf("own transactions: %q", got)
 	}
 }
@@ -38,4 +38,4 @@ func withoutSessions(states topology.Servers) (l servers) {
 	return l
 }
 
-func (s *server) die() { s.drop(context.DeadlineExceeded) }
+func (s *server) die() { s.markDown(context.DeadlineExceeded) }

@@ -39,7 +39,7 @@ func (l servers) named(name string) (*server, error) {
 	return nil, fmt.Errorf("no server is named %q: expected one of %s", name, l)
 }
 
-func (l servers) atOnce(f func(*server)) {
+func (l servers) inParallel(f func(*server)) {
 	var all sync.WaitGroup
 	for _, s := range l {
 		all.Go(func() { f(s) })

@@ -48,16 +48,16 @@ type ServerStatus = wire.DatabaseServer
 // Status queries all servers and returns the cluster's status. It may wait a few seconds to see the heartbeat and the
 // replicas advance.
 func (c *Cluster) Status(ctx context.Context) Status {
-	c.survey(ctx)
+	c.probeAll(ctx)
 	beating := false
 	if p := c.servers.writer(); p != nil {
 		before := p.Record.Heartbeat
 		beating = session.Poll(ctx, topology.HeartbeatLimit, func() (bool, error) {
-			err := p.look(ctx)
+			err := p.refresh(ctx)
 			return p.Record.Heartbeat != before, err
 		}) == nil
 		_ = sleep.For(ctx, beatEvery/10) // or the beat that was just written would count as lag
-		c.servers.usable().atOnce(func(s *server) { _ = s.look(ctx) })
+		c.servers.usable().inParallel(func(s *server) { _ = s.refresh(ctx) })
 	}
 	c.awaitStalls(ctx)
 	c.inspect(ctx)

@@ -25,12 +25,12 @@ func (c *Cluster) StepDown(ctx context.Context, unused func(context.Context) wir
 	if !c.mayStepDown() {
 		return Move{}, nil
 	}
-	if c.visit(ctx, c.self); !c.self.ClaimsPrimary() || !c.self.Writable {
+	if c.probe(ctx, c.self); !c.self.ClaimsPrimary() || !c.self.Writable {
 		return Move{}, nil
 	}
 	for begin := time.Now(); ; {
 		avoid := unused(ctx)
-		if c.survey(ctx); c.servers.writer() != c.self {
+		if c.probeAll(ctx); c.servers.writer() != c.self {
 			return Move{}, ctx.Err()
 		}
 		next, err := c.servers.bestSuccessor(c.self, avoid)
@@ -70,11 +70,11 @@ func (c *Cluster) StandAside(ctx context.Context) (string, error) {
 	if !c.mayStepDown() || c.config.NeverAlone {
 		return "", nil
 	}
-	if c.visit(ctx, c.self); !c.self.Witness {
+	if c.probe(ctx, c.self); !c.self.Witness {
 		return "", nil
 	}
 	c.Close() // locks are taken in order
-	c.survey(ctx)
+	c.probeAll(ctx)
 	if p := c.servers.writer(); p == nil || len(c.servers.silent()) > 0 || !c.soleWitness(p) {
 		return "", nil
 	}

@@ -66,7 +66,7 @@ func (confirming) confirmsAtShutdown() bool { return true }
 
 func TestSealKillsOnlyIfCommitsWait(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
-		s.survey(ctx)
+		s.probeAll(ctx)
 		s.self.dialect = confirming{}
 		killed, _ := s.Seal(ctx) // a mock has no process
 		return killed, nil

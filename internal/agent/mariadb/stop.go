@@ -7,7 +7,7 @@ import "context"
 // takes too long, Seal kills the server and returns true. It does nothing on MariaDB, on a replica, or if the server is down.
 func (c *Cluster) Seal(ctx context.Context) (killed bool, err error) {
 	s := c.self
-	if c.visit(ctx, s); s.Err != nil || !s.SemiSync || !s.dialect.confirmsAtShutdown() || s.shut(ctx) == nil {
+	if c.probe(ctx, s); s.Err != nil || !s.SemiSync || !s.dialect.confirmsAtShutdown() || s.makeReadOnly(ctx) == nil {
 		return false, nil
 	}
 	return true, c.kill(ctx)

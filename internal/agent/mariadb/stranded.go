@@ -49,7 +49,7 @@ func (s *server) keepsAll(p *server) bool {
 // It also turns semi-sync off on s. The note is needed because positions no longer show the fault once the primary has
 // passed s.
 func (s *server) strand(ctx context.Context) error {
-	return s.write(ctx, "mark its position as void", s.Spell("SET GLOBAL rpl_semi_sync_slave_enabled=0; ")+createNotes+"; REPLACE INTO drover.notes VALUES (?, ?)",
+	return s.writeLocal(ctx, "mark its position as void", s.Spell("SET GLOBAL rpl_semi_sync_slave_enabled=0; ")+createNotes+"; REPLACE INTO drover.notes VALUES (?, ?)",
 		topology.StrandedNote, topology.EncodeNote(s.Received().String()))
 }
 
@@ -61,20 +61,20 @@ func (l servers) strandAhead(ctx context.Context, p *server) error {
 		return nil
 	}
 	for _, s := range suspects {
-		if err := p.look(ctx); err != nil {
+		if err := p.refresh(ctx); err != nil {
 			return err
 		}
-		if !s.aheadOf(p) && (s.look(ctx) != nil || !s.skipped(p)) {
+		if !s.aheadOf(p) && (s.refresh(ctx) != nil || !s.skipped(p)) {
 			continue
 		}
 		if err := s.strand(ctx); err != nil {
 			return err
 		}
-		if err := s.look(ctx); err != nil {
+		if err := s.refresh(ctx); err != nil {
 			return err
 		}
 	}
-	return p.look(ctx) // last, because a replica that is read later than a busy primary is ahead of it
+	return p.refresh(ctx) // last, because a replica that is read later than a busy primary is ahead of it
 }
 
 // A reading is a snapshot of how far a replica had read its source's binary log, and of the primary's position at that

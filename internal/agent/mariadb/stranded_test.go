@@ -33,7 +33,7 @@ func TestReplicaOfBusyPrimarySucceedsIt(t *testing.T) {
 	state := topology.Record{Epoch: 1, ServerID: 1}
 	member := func(m Member, f topology.Facts) *server {
 		s := &server{State: topology.State{Member: m}, Session: &session.Session{}, dialect: busyPair{commits: &commits, facts: f}}
-		must.NoError(t, s.look(t.Context()))
+		must.NoError(t, s.refresh(t.Context()))
 		return s
 	}
 	primary := member(Member{Name: "db1", Address: address}, topology.Facts{ID: 1, Writable: true, Record: state})
@@ -50,9 +50,9 @@ func TestReplicaOfBusyPrimarySucceedsIt(t *testing.T) {
 
 func TestReplicaThatWasReadLaterIsNotMismatched(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
-		s.survey(ctx)
-		s.tell("db1 commits")
-		s.visit(ctx, s.self)
+		s.probeAll(ctx)
+		s.injectAll("db1 commits")
+		s.probe(ctx, s.self)
 		s.inspect(ctx)
 		return s.seen.mismatched, nil
 	}, []scenario{{"db2 of 2", "", "false", ""}})

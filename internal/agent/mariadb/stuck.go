@@ -25,12 +25,12 @@ func (s *server) holdsUp(p *server) bool {
 // Only turning semi-sync off on p frees them, and a few more commits may slip through before it is on again. So s stops
 // being a semi-sync replica until it has received those commits too.
 func (s *server) unstick(ctx context.Context, p *server) (bool, error) {
-	if err := p.look(ctx); err != nil {
+	if err := p.refresh(ctx); err != nil {
 		return false, err
 	}
 	before := p.Applied
 	err := session.Poll(ctx, stuckAfter, func() (bool, error) {
-		err := errors.Join(s.look(ctx), p.look(ctx))
+		err := errors.Join(s.refresh(ctx), p.refresh(ctx))
 		return !s.holdsUp(p) || before.Behind(p.Applied) > 0, err
 	})
 	if !errors.Is(err, session.ErrTooSlow) {
@@ -39,10 +39,10 @@ func (s *server) unstick(ctx context.Context, p *server) (bool, error) {
 	if err := s.setWitness(ctx, false); err != nil {
 		return true, err
 	}
-	if err := errors.Join(p.dialect.cycleSemiSync(ctx, p), p.look(ctx)); err != nil {
+	if err := errors.Join(p.dialect.cycleSemiSync(ctx, p), p.refresh(ctx)); err != nil {
 		return true, err
 	}
-	return true, s.enlist(ctx, p.Applied, connectLimit)
+	return true, s.becomeWitness(ctx, p.Applied, connectLimit)
 }
 
 func (mariaDB) cycleSemiSync(ctx context.Context, p *server) error {

@@ -27,7 +27,7 @@ func (c *Cluster) Switchover(ctx context.Context, to string, timeout time.Durati
 	if _, err := c.servers.named(to); to != "" && err != nil {
 		return Move{}, err
 	}
-	c.survey(ctx)
+	c.probeAll(ctx)
 	if err := c.lockAll(ctx); err != nil {
 		return Move{}, err
 	}
@@ -37,10 +37,10 @@ func (c *Cluster) Switchover(ctx context.Context, to string, timeout time.Durati
 		return Move{}, fmt.Errorf("the primary %s does not answer: if it is dead, run drover mariadb failover", name)
 	}
 	if old == nil || !old.Writable && (old.Name == to || decide.Superseded(c.servers.states(), &old.State) != nil) {
-		return c.replace(ctx, Operator{To: to}, time.Now())
+		return c.replacePrimary(ctx, Operator{To: to}, time.Now())
 	}
 	if old.Name == to {
-		return c.finish(ctx, old)
+		return c.finishPromotion(ctx, old)
 	}
 	if err := c.servers.strandAhead(ctx, old); err != nil {
 		return Move{}, err
@@ -54,7 +54,7 @@ func (c *Cluster) Switchover(ctx context.Context, to string, timeout time.Durati
 		_ = old.awaitEvents(ctx, min(timeout, pauseLimit)) // handOver deals with an event that is still running
 	}
 	if err == nil {
-		err = c.approach(ctx, old, next, timeout)
+		err = c.awaitSmallLag(ctx, old, next, timeout)
 	}
 	if err != nil {
 		return Move{}, fmt.Errorf("%w; %s stays the primary", err, old.Name)
@@ -80,13 +80,13 @@ func (c *Cluster) swap(ctx context.Context, old, next *server) (Move, error) {
 	old.dropClients(ctx)
 	move, err := c.promote(ctx, next, old)
 	if _, unclaimed := errors.AsType[unclaimedError](err); unclaimed && wasOpen {
-		return Move{}, c.takeBack(ctx, old, replicas, mode, err)
+		return Move{}, c.undoSwitchover(ctx, old, replicas, mode, err)
 	}
 	if err != nil {
 		return Move{}, fmt.Errorf("%w; run the command again", err)
 	}
 	move.Seconds = time.Since(begin).Seconds()
-	c.handOnTerms(ctx, next)
+	c.beginFirstTerm(ctx, next)
 	return move, nil
 }
 
@@ -116,16 +116,16 @@ func (l servers) successor(old *server, to string) (best *server, err error) {
 	return best, nil
 }
 
-// approach waits until the replica to be promoted (next) has nearly caught up with the old primary, which still takes
+// awaitSmallLag waits until the replica to be promoted (next) has nearly caught up with the old primary, which still takes
 // writes.
-func (c *Cluster) approach(ctx context.Context, old, next *server, timeout time.Duration) error {
+func (c *Cluster) awaitSmallLag(ctx context.Context, old, next *server, timeout time.Duration) error {
 	deadline := time.Now().Add(timeout)
 	for enough := closeEnough; ; enough += closeEnough / 2 { // a slow replica never gets that close
-		if err := old.look(ctx); err != nil {
+		if err := old.refresh(ctx); err != nil {
 			return err
 		}
 		begin := time.Now()
-		err := c.apply(ctx, next, old.Applied, time.Until(deadline))
+		err := c.awaitApplied(ctx, next, old.Applied, time.Until(deadline))
 		if errors.Is(err, session.ErrTooSlow) {
 			return fmt.Errorf("%s is still %s behind after %s", next.Name, topology.Transactions(next.Applied.Behind(old.Applied)), timeout)
 		}
@@ -139,19 +139,19 @@ func (c *Cluster) approach(ctx context.Context, old, next *server, timeout time.
 // fails, the old primary takes writes again.
 func (c *Cluster) handOver(ctx context.Context, old, next *server) error {
 	ctx, wasOpen := context.WithoutCancel(ctx), old.Writable
-	err := old.shut(ctx)
+	err := old.makeReadOnly(ctx)
 	if err == nil {
 		err = c.stopEvents(ctx, old, wasOpen)
 	}
 	if err == nil {
-		err = old.look(ctx)
+		err = old.refresh(ctx)
 	}
 	position := old.Applied
 	if err == nil {
-		err = c.apply(ctx, next, position, pauseLimit)
+		err = c.awaitApplied(ctx, next, position, pauseLimit)
 	}
 	if err == nil {
-		err = old.look(ctx)
+		err = old.refresh(ctx)
 	}
 	switch {
 	case sqlconn.IsError(err, sqlconn.CodeLockWait):

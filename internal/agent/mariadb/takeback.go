@@ -14,30 +14,30 @@ type unclaimedError struct{ error }
 
 func (e unclaimedError) Unwrap() error { return e.error }
 
-// takeBack undoes a failed switchover by making the old primary writable again. It returns the failure (cause) with the
+// undoSwitchover undoes a failed switchover by making the old primary writable again. It returns the failure (cause) with the
 // outcome appended. No server has committed since the old primary became read-only. It gets its previous semi-sync mode
 // back, because an unreachable replica may yet be promoted, and must then not lack commits.
-func (c *Cluster) takeBack(ctx context.Context, old *server, replicas servers, mode topology.AloneMode, cause error) error {
+func (c *Cluster) undoSwitchover(ctx context.Context, old *server, replicas servers, mode topology.AloneMode, cause error) error {
 	ctx = context.WithoutCancel(ctx)
 	err := old.detach(ctx)
 	if err == nil {
-		err = old.look(ctx)
+		err = old.refresh(ctx)
 	}
 	if err != nil {
 		return fmt.Errorf("%w; see drover mariadb status", errors.Join(cause, err))
 	}
-	replicas.atOnce(func(s *server) {
-		if s.look(ctx) != nil || s.Writable {
+	replicas.inParallel(func(s *server) {
+		if s.refresh(ctx) != nil || s.Writable {
 			return
 		}
 		if !s.Follows(old.Address) || !s.Source.Running() {
 			_ = c.repoint(ctx, s, old) // status shows one that does not follow
 		}
 		if mode == topology.NotAlone {
-			_ = s.enlist(ctx, old.Applied, connectLimit) // its agent tries again
+			_ = s.becomeWitness(ctx, old.Applied, connectLimit) // its agent tries again
 		}
 	})
-	if err := old.open(ctx, mode); err != nil {
+	if err := old.openAsPrimary(ctx, mode); err != nil {
 		return fmt.Errorf("%w; see drover mariadb status", errors.Join(cause, err))
 	}
 	return fmt.Errorf("%w; %s stays the primary", cause, old.Name)
@@ -49,11 +49,11 @@ func (c *Cluster) takeBack(ctx context.Context, old *server, replicas servers, m
 func undoAlone(ctx context.Context, p *server, before topology.Facts, witnesses servers) {
 	ctx = context.WithoutCancel(ctx)
 	if !before.Writable {
-		_ = p.shut(ctx) // status shows what is left
+		_ = p.makeReadOnly(ctx) // status shows what is left
 		_ = p.Exec(ctx, "SET GLOBAL event_scheduler=OFF")
 	}
 	_ = p.Exec(ctx, p.Spell("SET GLOBAL rpl_semi_sync_master_enabled=?"), before.SemiSync) // its agent does it too
-	if p.look(ctx) == nil {
-		witnesses.atOnce(func(s *server) { _ = s.enlist(ctx, p.Applied, connectLimit) }) // its agent tries again
+	if p.refresh(ctx) == nil {
+		witnesses.inParallel(func(s *server) { _ = s.becomeWitness(ctx, p.Applied, connectLimit) }) // its agent tries again
 	}
 }

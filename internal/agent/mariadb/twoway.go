@@ -32,7 +32,7 @@ func (s *server) checkTwoWay(ctx context.Context) error {
 		return fmt.Errorf("this master-master pair has no GTIDs: send all writes to %s, then run there: STOP REPLICA; RESET REPLICA ALL", s.Name)
 	}
 	before := s.History
-	if err := errors.Join(sleep.For(ctx, quietTime), s.look(ctx)); err != nil {
+	if err := errors.Join(sleep.For(ctx, quietTime), s.refresh(ctx)); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(before.Lacks(s.History), func(g gtid.ID) bool { return !s.Wrote(g) }) {
@@ -66,5 +66,5 @@ func (s *server) drainSource(ctx context.Context) error {
 	if err := s.control(ctx, "stop replication", "STOP SLAVE"); err != nil {
 		return err
 	}
-	return s.look(ctx)
+	return s.refresh(ctx)
 }

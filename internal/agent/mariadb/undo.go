@@ -74,7 +74,7 @@ func (c *Cluster) original(ctx context.Context) (o *original, err error) {
 // already has the primary's data, or has joined the cluster, for the next init to finish.
 func (c *Cluster) undoInit(ctx context.Context, o *original, cause error) error {
 	s := c.self
-	c.visit(ctx, s)
+	c.probe(ctx, s)
 	joined := s.Err == nil && (s.Source.Port != o.Source.Port && s.Source.Host != "" || s.ClaimsPrimary() && o.Record.Epoch == 0)
 	if o.replaced || joined {
 		return cause
@@ -111,7 +111,7 @@ func (c *Cluster) restoreOriginal(ctx context.Context, o *original) error {
 	accounts, err := s.droverAccounts(ctx)
 	for _, account := range accounts {
 		if !slices.Contains(o.accounts, account) {
-			err = errors.Join(err, s.write(ctx, "drop the account "+account, "DROP USER "+account))
+			err = errors.Join(err, s.writeLocal(ctx, "drop the account "+account, "DROP USER "+account))
 		}
 	}
 	return err

@@ -53,7 +53,7 @@ func (s *server) sinceStop() search {
 // against returns a search for all transactions written on s that the primary p lacks. They may precede replicated
 // transactions, because without gtid_strict_mode a replica keeps applying after a local write.
 func (s *server) against(p *server) search {
-	return search{s, func(g gtid.ID) bool { return g.Server == s.ID && !s.shared(p).Has(g) }}
+	return search{s, func(g gtid.ID) bool { return g.Server == s.ID && !s.sharedHistory(p).Has(g) }}
 }
 
 func (s search) last() gtid.List {

@@ -41,11 +41,11 @@ func TestOnlyUpkeepIsForgiven(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s, got := newSite(t, config, "db1 of 2"), ""
-			s.tell("db2 takes over, db1 restarts, db1 follows db2")
+			s.injectAll("db2 takes over, db1 restarts, db1 follows db2")
 			s.mocks[0].log("Binlog_checkpoint", "") // the mark is then past the start of a later file
 			for _, steps := range []string{"", story} {
-				s.tell(steps)
-				s.survey(t.Context())
+				s.injectAll(steps)
+				s.probeAll(t.Context())
 				s.inspectSelf(t.Context())
 			}
 			if u := s.upkeep.found; u != nil {
@@ -62,7 +62,7 @@ func TestOnlyUpkeepIsForgiven(t *testing.T) {
 func TestForgivingWaitsForOtherReplicas(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
 		begin := time.Now()
-		s.survey(ctx)
+		s.probeAll(ctx)
 		s.servers.forgive(ctx)
 		return fmt.Sprint(s.self.History, " after ", time.Since(begin).Round(time.Second)), nil
 	}, []scenario{

@@ -122,7 +122,7 @@ func (c *Comparison) gap() string {
 
 // updateVerified changes the note under the advisory lock of p, if that is still the primary of the epoch.
 func (c *Cluster) updateVerified(ctx context.Context, p *server, epoch uint64, change func(*verified)) error {
-	c.visit(ctx, p)
+	c.probe(ctx, p)
 	if p.Err == nil {
 		if err := (servers{p}).lock(ctx, lockWait); err != nil {
 			return err
@@ -130,7 +130,7 @@ func (c *Cluster) updateVerified(ctx context.Context, p *server, epoch uint64, c
 		defer p.unlock(ctx) //nolint:errcheck // a failed session has no lock
 	}
 	if !p.leads(epoch) {
-		return cmp.Or(p.look(ctx), errPrimaryMoved)
+		return cmp.Or(p.refresh(ctx), errPrimaryMoved)
 	}
 	v := verifiedIn(&p.Record)
 	before := topology.EncodeNote(v)

@@ -60,8 +60,8 @@ type ComparedReplica struct {
 // Verify compares the replicas with the primary, and stores the result there. It holds no advisory lock meanwhile.
 func (c *Cluster) Verify(ctx context.Context, o VerifyOptions) (Comparison, error) {
 	begin := time.Now()
-	c.survey(ctx)
-	if err := cmp.Or(c.needSelf(), c.seePrimary()); err != nil {
+	c.probeAll(ctx)
+	if err := cmp.Or(c.needSelf(), c.checkPrimaryLogin()); err != nil {
 		return Comparison{}, err
 	}
 	p := c.servers.writer()
@@ -133,7 +133,7 @@ func (c *Cluster) compareLive(ctx context.Context, p *server, o VerifyOptions, s
 		return !chosen || object.Database == "drover" || object.Path() == "drover" || c.config.skips(object)
 	}
 	var sessions servers
-	defer func() { sessions.atOnce(func(s *server) { s.drop(errNotAsked) }) }()
+	defer func() { sessions.inParallel(func(s *server) { s.markDown(errNotConnected) }) }()
 	open := func(s *server) (*session.Session, error) {
 		second := &server{State: topology.State{Member: s.Member}}
 		if err := c.connect(ctx, second); err != nil {

@@ -54,7 +54,7 @@ func (p *pacer) rest(ctx context.Context, pause time.Duration) error {
 
 // catchUp waits until the replica s has committed all that the primary has logged so far. The wait does not count as work.
 func (p *pacer) catchUp(ctx context.Context, s *server, limit time.Duration) error {
-	if err := p.primary.look(ctx); err != nil {
+	if err := p.primary.refresh(ctx); err != nil {
 		return err
 	}
 	if !p.primary.leads(p.epoch) {
@@ -64,7 +64,7 @@ func (p *pacer) catchUp(ctx context.Context, s *server, limit time.Duration) err
 		begin := time.Now()
 		s.awaitPosition(ctx, p.primary.Applied, min(time.Until(deadline), time.Second))
 		p.working = p.working.Add(time.Since(begin))
-		_ = s.look(ctx) // checkApplies reports it
+		_ = s.refresh(ctx) // checkApplies reports it
 		// s.applied includes a transaction that is logged, but not visible yet.
 		if err := s.checkApplies(p.primary); err != nil || s.SlavePos.Behind(p.primary.Applied) == 0 {
 			return err

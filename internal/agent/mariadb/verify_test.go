@@ -41,7 +41,7 @@ func markDiffering(confirmed bool) func(*mock) {
 
 // marks lists the servers that differ by the primary's note, with a question mark unless that is confirmed.
 func (s *site) marks(ctx context.Context) string {
-	s.survey(ctx)
+	s.probeAll(ctx)
 	v := s.servers.verified()
 	var words []string
 	for _, name := range slices.Sorted(maps.Keys(v.Differing)) {
@@ -101,7 +101,7 @@ func TestDifferingReplicaIsNotPromoted(t *testing.T) {
 	play(t, failover(Operator{To: "db2"}), []scenario{{"db2 of 3", ahead, "error: choose db3", ""}})
 	play(t, failover(Operator{To: "db2", AcceptLoss: true}), []scenario{{"db2 of 3", ahead, toOther, db2Leads}})
 	play(t, func(ctx context.Context, s *site) (any, error) {
-		s.survey(ctx)
+		s.probeAll(ctx)
 		best, err := s.servers.successor(s.self, "")
 		_, refusal := s.servers.successor(s.self, "db2")
 		return best.Name + when(refusal != nil, " only"), err
@@ -129,7 +129,7 @@ func TestJobs(t *testing.T) {
 		j := jobs{started: time.Now(), emit: func(e daemon.Event) { events <- e.State }}
 		running, stop := context.WithCancel(ctx)
 		for range 15 {
-			s.survey(ctx)
+			s.probeAll(ctx)
 			j.startDue(running, s.Cluster)
 			time.Sleep(3 * time.Second)
 		}

@@ -51,11 +51,11 @@ func holdVIPs(state string, c *Config) (device string, _ error) {
 		return "", fmt.Errorf("list addresses: %w", err)
 	}
 	var errs []error
-	held, err := rtnl.Routes(netlink.FAMILY_ALL, &netlink.Route{Table: vipTable, Type: unix.RTN_LOCAL}, netlink.RT_FILTER_TABLE|netlink.RT_FILTER_TYPE)
+	routes, err := rtnl.Routes(netlink.FAMILY_ALL, &netlink.Route{Table: vipTable, Type: unix.RTN_LOCAL}, netlink.RT_FILTER_TABLE|netlink.RT_FILTER_TYPE)
 	if err != nil {
 		return "", fmt.Errorf("list routes: %w", err)
 	}
-	for _, route := range held {
+	for _, route := range routes {
 		if vip, _ := netip.AddrFromSlice(route.Dst.IP); !slices.Contains(c.VIPs, vip.Unmap()) {
 			errs = append(errs, removeVIP(vip.Unmap()))
 		}

@@ -12,9 +12,9 @@ type vipKeeper struct {
 	config  func() *Config
 	changes *rtnl.Watcher // nil if the kernel can't be watched; its owner closes it
 
-	held   *Config
-	device string
-	err    error // of the last reconcile
+	applied *Config
+	device  string
+	err     error // of the last reconcile
 }
 
 func newVIPKeeper(state string, config func() *Config) *vipKeeper {
@@ -27,11 +27,11 @@ func newVIPKeeper(state string, config func() *Config) *vipKeeper {
 // reconcile repairs the VIPs, and reports whether it has listed the kernel's objects for that. With force, it always does.
 func (k *vipKeeper) reconcile(force bool) (listed bool) {
 	config := k.config()
-	if k.changes.Take() == 0 && k.changes != nil && config == k.held && k.err == nil && !force {
+	if k.changes.Take() == 0 && k.changes != nil && config == k.applied && k.err == nil && !force {
 		k.err = acceptLocal(k.state, k.device) // the kernel does not report that sysctl
 		return false
 	}
-	k.held = config
+	k.applied = config
 	k.device, k.err = holdVIPs(k.state, config)
 	return true
 }

@@ -22,7 +22,7 @@ func (mariaDB) loader() []string {
 }
 
 // replaceData drops all data of the local server, and loads the SQL that dump writes. It leaves the database
-// cloningMark in place, for setHistory to drop.
+// session.CloningMark in place, for setHistory to drop.
 func (c *Cloner) replaceData(ctx context.Context, dump func(io.Writer) error, options ...string) error {
 	return c.AllowWrites(ctx, func() error { return c.dropAndLoad(ctx, dump, options...) })
 }

@@ -10,7 +10,7 @@ import (
 // A batch is one run of a poll whose queries go to the server together.
 type batch struct {
 	expected []sqlconn.Query // those of the poll's last run
-	asked    []sqlconn.Query
+	actual   []sqlconn.Query
 	results  []sqlconn.Result // of the expected queries that the poll has yet to ask
 }
 
@@ -27,13 +27,13 @@ func (s *Session) Batch(ctx context.Context, last *[]sqlconn.Query, poll func(co
 	}
 	b := &batch{expected: *last}
 	poll(context.WithValue(ctx, batchKey{s}, b))
-	*last = b.asked
+	*last = b.actual
 }
 
 // answer returns the result of q, and reports whether the batch has it. The first query sends the batch.
 func (b *batch) answer(ctx context.Context, s *Session, q sqlconn.Query) (r sqlconn.Result, ok bool) {
-	at := len(b.asked)
-	b.asked = append(b.asked, q)
+	at := len(b.actual)
+	b.actual = append(b.actual, q)
 	switch {
 	case at >= len(b.expected) || q.Text != b.expected[at].Text || !slices.Equal(q.Args, b.expected[at].Args):
 		b.results = nil

@@ -7,17 +7,17 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// tend runs one round of the agent, and returns the event or the message of its chore.
-func tend(ctx context.Context, s *site) (any, error) {
-	s.survey(ctx)
+// tend runs one round of the agent, and returns the event or the message of its repair.
+func runRepairs(ctx context.Context, s *site) (any, error) {
+	s.probeAll(ctx)
 	s.inspect(ctx)
 	s.inspectSelf(ctx)
-	done, err := s.tend(ctx)
+	done, err := s.runRepair(ctx)
 	return done.state + when(done.state == "", done.message), err
 }
 
 func TestChoresOfAPrimary(t *testing.T) {
-	play(t, tend, []scenario{
+	play(t, runRepairs, []scenario{
 		{"db1 of 2", "", "", ""},
 		{"db1 of 2", "db1 restarts", "OPENED", db1Protected},
 		{"db1 of 2", "db1 restarts, db2 dies", "", ""},
@@ -37,7 +37,7 @@ func TestChoresOfAPrimary(t *testing.T) {
 
 func TestChoresOfAReplica(t *testing.T) {
 	const witness = "db2 follows db1 witness"
-	play(t, tend, []scenario{
+	play(t, runRepairs, []scenario{
 		{"db2 of 2", "", "", ""},
 		{"db2 of 2", "db2 is writable", "CLOSED", witness},
 		{"db2 of 2", "db2 has an event", "PARKED", ""},
@@ -60,9 +60,9 @@ func TestChoresOfAReplica(t *testing.T) {
 
 func TestFailoverLearnsOfAStranger(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
-		_, err := tend(ctx, s)
+		_, err := runRepairs(ctx, s)
 		must.NoError(s.t, err)
-		s.tell("db1 dies")
+		s.injectAll("db1 dies")
 		return s.Failover(ctx, Operator{})
 	}, []scenario{
 		{"db1 of 2", "db1 has a stranger", "error: the replica repl@192.0.2.9 may have acknowledged", "db1 down"},
@@ -72,8 +72,8 @@ func TestFailoverLearnsOfAStranger(t *testing.T) {
 
 func TestFailedRepairIsNotRepeated(t *testing.T) {
 	play(t, func(ctx context.Context, s *site) (any, error) {
-		_, err := tend(ctx, s)
+		_, err := runRepairs(ctx, s)
 		wantError(s.t, err, "reset the binary log")
-		return tend(ctx, s)
+		return runRepairs(ctx, s)
 	}, []scenario{{"db2 of 2", "db2 runs FLUSH, db2 refuses RESET MASTER", "UNPROVEN", "db2 follows db1"}})
 }
