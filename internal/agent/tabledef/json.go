@@ -10,8 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// inexactNumber matches a number that MySQL's JSON parser may change: it drops the zeros of a DECIMAL such as 1.50, and can
-// miss the last digit of a long double. Its SQL parser is exact.
+// inexactNumber matches a number that MySQL's JSON parser may change: it drops the zeros of a
+// DECIMAL such as 1.50, and can miss the last digit of a long double. Its SQL parser is exact.
 var inexactNumber = lazy.Compile(`(^|[ \[])-?([\d.]{16,}|[\d.]+e[-+]?\d+|\d+\.\d+0)($|[,\]}])`)
 
 // JSON returns the SQL for a value of MySQL's type JSON, or "" if its text will do.
@@ -19,10 +19,12 @@ func JSON(text string) string {
 	if inexactNumber.MatchString(text) {
 		var document any
 		d := json.NewDecoder(strings.NewReader(text))
-		if d.UseNumber(); d.Decode(&document) == nil {
+		d.UseNumber()
+		if d.Decode(&document) == nil {
 			return fmt.Sprintf("JSON_EXTRACT(%s, '$[0]')", buildJSON([]any{document}))
 		}
 	}
+
 	return ""
 }
 
@@ -46,6 +48,7 @@ func buildJSON(value any) string {
 	case bool:
 		return strconv.FormatBool(v)
 	}
+
 	return "NULL"
 }
 

@@ -1,4 +1,5 @@
-// Package tabledef repairs what MariaDB and MySQL lose when they print a table's definition or a JSON value, for clones and restores.
+// Package tabledef repairs what MariaDB and MySQL lose when they print a table's definition or a
+// JSON value, for clones and restores.
 package tabledef
 
 import (
@@ -34,33 +35,45 @@ var archiveCounter = lazy.Compile(`(?m)^(\) ENGINE=ARCHIVE) AUTO_INCREMENT=\d+`)
 // Fillable drops the next ID from the definitions of ARCHIVE tables, which refuse each row with a lower ID.
 func Fillable(definitions string) string { return archiveCounter.ReplaceAllString(definitions, "$1") }
 
-// Correct corrects one column in the output of SHOW CREATE TABLE. The server prints defaults and the members of an ENUM or
-// SET in utf8mb3, with a question mark for an emoji or a binary byte, and rounds the default of a FLOAT.
+// Correct corrects one column in the output of SHOW CREATE TABLE. The server prints defaults and
+// the members of an ENUM or SET in utf8mb3, with a question mark for an emoji or a binary byte, and
+// rounds the default of a FLOAT.
 func (t Table) Correct(ctx context.Context, column sqlconn.Row, create string) (_ string, err error) {
-	name, kind := sqlconn.QuoteName(column["name"]), column["kind"]
+	name := sqlconn.QuoteName(column["name"])
+	kind := column["kind"]
 	if kind != "float" && !strings.Contains(column["type"]+column["value"], "?") {
 		return create, nil
 	}
+
 	start := "\n  " + name + " "
 	before, rest, _ := strings.Cut(create, start)
 	head := columnHead.FindStringSubmatch(rest)
 	if head == nil {
 		return "", fmt.Errorf("SHOW CREATE TABLE has an unknown form: %.60q", rest)
 	}
+
 	typ, between, value := head[1], head[2], head[3]
 	if strings.Contains(typ, "?") {
 		if typ, err = t.members(ctx, name, kind, len(member.FindAllString(typ, -1))); err != nil {
 			return "", err
 		}
 	}
-	// The default of a TEXT or BLOB is an expression, which is printed as it is. MySQL prints a difficult default in hexadecimal.
-	if between != "" && value != "" && !strings.HasPrefix(value, "0x") && !strings.HasSuffix(kind, "text") && !strings.HasSuffix(kind, "blob") {
+
+	// The default of a TEXT or BLOB is an expression, which is printed as it is. MySQL prints a
+	// difficult default in hexadecimal.
+	if between != "" &&
+		value != "" &&
+		!strings.HasPrefix(value, "0x") &&
+		!strings.HasSuffix(kind, "text") &&
+		!strings.HasSuffix(kind, "blob") {
 		// DEFAULT needs a row, and an outer join makes it NULL unless the table is a derived one.
-		source := fmt.Sprintf(" FROM (SELECT 1) one LEFT JOIN (SELECT %s FROM %s LIMIT 1) t ON TRUE", name, sqlconn.QuoteName(t.Database, t.Name))
+		source := fmt.Sprintf(" FROM (SELECT 1) one LEFT JOIN (SELECT %s FROM %s LIMIT 1) t ON TRUE",
+			name, sqlconn.QuoteName(t.Database, t.Name))
 		read := "CONCAT('_', CHARSET(" + name + "), ' X''', HEX(CAST(DEFAULT(" + name + ") AS BINARY)), '''')"
 		if kind == "float" {
 			read = "CAST(DEFAULT(" + name + ") AS DOUBLE)"
 		}
+
 		r, err := t.row(ctx, "SELECT "+read+" value"+source)
 		if err == nil && r["value"] == "" { // in MySQL, an outer join makes it NULL for a NOT NULL column
 			r, err = t.row(ctx, "SELECT COUNT(*), "+read+" value FROM "+sqlconn.QuoteName(t.Database, t.Name))
@@ -68,8 +81,10 @@ func (t Table) Correct(ctx context.Context, column sqlconn.Row, create string) (
 		if err != nil {
 			return "", err
 		}
+
 		value = cmp.Or(r["value"], value)
 	}
+
 	return before + start + typ + between + value + rest[len(head[0]):], nil
 }
 
@@ -83,20 +98,24 @@ func (t Table) members(ctx context.Context, column, kind string, count int) (str
 			numbers = append(numbers, fmt.Sprintf("(%d)", i+1))
 		}
 	}
+
 	probe := sqlconn.QuoteName(t.Database, "drover_members")
 	err := t.exec(ctx, "DROP TEMPORARY TABLE IF EXISTS "+probe, "CREATE TEMPORARY TABLE "+probe+" SELECT "+column+" m FROM "+sqlconn.QuoteName(t.Database, t.Name)+" LIMIT 0",
 		"INSERT INTO "+probe+" (m) VALUES "+strings.Join(numbers, ","))
 	if err != nil {
 		return "", err
 	}
+
 	rows, err := t.Query(ctx, "SELECT HEX(CAST(m AS BINARY)) bytes FROM "+probe+" ORDER BY m")
 	if err != nil {
 		return "", err
 	}
+
 	var all []string
 	for _, r := range rows {
 		all = append(all, "X'"+r["bytes"]+"'")
 	}
+
 	return kind + "(" + strings.Join(all, ",") + ")", t.exec(ctx, "DROP TEMPORARY TABLE "+probe)
 }
 

@@ -21,10 +21,13 @@ func TestVersions(t *testing.T) {
 			t.Errorf("%s: got %q, %v; want %q", text, got, err, want)
 		}
 	}
+
 	if v, err := Parse("eight"); err == nil {
 		t.Errorf("read %s from a word", v)
 	}
-	if v := (Version{MySQL, 8, 0, 33}); !v.AtLeast(8, 0, 33) || !v.AtLeast(5, 7, 44) || v.AtLeast(8, 0, 34) || v.AtLeast(8, 4, 0) {
+
+	v := (Version{MySQL, 8, 0, 33})
+	if !v.AtLeast(8, 0, 33) || !v.AtLeast(5, 7, 44) || v.AtLeast(8, 0, 34) || v.AtLeast(8, 4, 0) {
 		t.Errorf("AtLeast misplaces %s", v)
 	}
 }

@@ -23,13 +23,16 @@ type Version struct {
 
 // Parse reads @@version, or the version in a server's greeting.
 func Parse(text string) (Version, error) {
-	v, numbers := Version{Flavor: MySQL}, text
+	v := Version{Flavor: MySQL}
+	numbers := text
 	if strings.Contains(text, "MariaDB") {
 		v.Flavor, numbers = MariaDB, strings.TrimPrefix(text, "5.5.5-") // the prefix is in the greeting of MariaDB 10
 	}
+
 	if _, err := fmt.Sscanf(numbers, "%d.%d.%d", &v.Major, &v.Minor, &v.Patch); err != nil {
 		return Version{}, fmt.Errorf("%q is not a version of MariaDB or MySQL", text)
 	}
+
 	return v, nil
 }
 
@@ -49,6 +52,7 @@ func (v Version) AtLeast(major, minor, patch int) bool {
 	if v.Minor != minor {
 		return v.Minor > minor
 	}
+
 	return v.Patch >= patch
 }
 

@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// An ID names a run of transactions. On MariaDB it is the last of them: DOMAIN-SERVER-SEQUENCE. With gtid_strict_mode the
-// sequence only grows within a domain. On MySQL it is an interval, and the other fields are zero.
+// An ID names a run of transactions. On MariaDB it is the last of them: DOMAIN-SERVER-SEQUENCE.
+// With gtid_strict_mode the sequence only grows within a domain. On MySQL it is an interval, and
+// the other fields are zero.
 type ID struct {
 	Domain, Server uint32
 	Seq            uint64
@@ -75,10 +76,12 @@ func (l List) String() string {
 	if l.IsSet() {
 		return l.set().String()
 	}
+
 	words := make([]string, len(l))
 	for i, g := range l {
 		words[i] = g.String()
 	}
+
 	return strings.Join(words, ",")
 }
 
@@ -87,7 +90,9 @@ func (l List) Has(g ID) bool {
 	if one := (List{g}); one.IsSet() {
 		return l.Behind(one) == 0
 	}
-	return slices.ContainsFunc(l, func(h ID) bool { return h.Domain == g.Domain && h.Server == g.Server && h.Seq >= g.Seq })
+	return slices.ContainsFunc(l, func(h ID) bool {
+		return h.Domain == g.Domain && h.Server == g.Server && h.Seq >= g.Seq
+	})
 }
 
 // Lacks returns the GTIDs of other that the history l does not include.
@@ -113,9 +118,11 @@ func (l List) Behind(position List) (n uint64) {
 	if position.IsSet() {
 		return position.set().Subtract(l.set()).Count()
 	}
+
 	for _, g := range position {
 		n += g.Seq - min(g.Seq, l.LastSeq(g.Domain))
 	}
+
 	return n
 }
 
@@ -126,11 +133,13 @@ func Farthest(positions ...List) (merged List) {
 	if all.IsSet() {
 		return fromSet(all.set())
 	}
+
 	for _, g := range all {
 		if g.Seq == all.LastSeq(g.Domain) && merged.LastSeq(g.Domain) == 0 {
 			merged = append(merged, g)
 		}
 	}
+
 	return merged
 }
 

@@ -30,19 +30,24 @@ func ParseSet(text string) (Set, error) {
 	var all []Interval
 	for item := range strings.FieldsSeq(strings.ReplaceAll(strings.ToLower(text), ",", " ")) {
 		parts := strings.Split(item, ":")
-		valid, source := uuidPattern.MatchString(parts[0]), parts[0]
+		valid := uuidPattern.MatchString(parts[0])
+		source := parts[0]
 		for i, part := range parts[1:] {
 			if tagPattern.MatchString(part) && i+2 < len(parts) {
 				source = parts[0] + ":" + part
 				continue
 			}
+
 			interval, ok := parseInterval(source, part)
-			all, valid = append(all, interval), valid && ok
+			all = append(all, interval)
+			valid = valid && ok
 		}
+
 		if !valid || len(parts) == 1 {
 			return nil, fmt.Errorf("%q is not a GTID set", item)
 		}
 	}
+
 	return NewSet(all...), nil
 }
 
@@ -51,6 +56,7 @@ func parseInterval(source, text string) (Interval, bool) {
 	if !isRange {
 		to = from
 	}
+
 	first, err1 := strconv.ParseUint(from, 10, 63)
 	last, err2 := strconv.ParseUint(to, 10, 63)
 	return Interval{source, first, last}, err1 == nil && err2 == nil && first > 0 && first <= last
@@ -67,6 +73,7 @@ func NewSet(intervals ...Interval) (set Set) {
 			set = append(set, next)
 		}
 	}
+
 	return set
 }
 
@@ -80,11 +87,13 @@ func (s Set) String() string {
 		case in.Source != s[i-1].Source:
 			b.WriteString("," + in.Source)
 		}
+
 		fmt.Fprintf(&b, ":%d", in.First)
 		if in.Last > in.First {
 			fmt.Fprintf(&b, "-%d", in.Last)
 		}
 	}
+
 	return b.String()
 }
 
@@ -101,12 +110,15 @@ func (s Set) Subtract(other Set) (rest Set) {
 			if cut.First > in.First {
 				rest = append(rest, Interval{in.Source, in.First, cut.First - 1})
 			}
+
 			in.First = cut.Last + 1
 		}
+
 		if in.First <= in.Last {
 			rest = append(rest, in)
 		}
 	}
+
 	return rest
 }
 

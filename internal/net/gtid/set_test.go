@@ -20,6 +20,7 @@ func TestParseSet(t *testing.T) {
 			t.Errorf("%q: got %q, %v; want %q", text, got, err, want)
 		}
 	}
+
 	for _, text := range []string{"0-1-5", a, a + ":", a + ":0", a + ":5-3", a + ":1-", a + ":tag", a + ":1'", a + ":9223372036854775808"} {
 		if got, err := ParseSet(text); err == nil {
 			t.Errorf("%q: got %q, want an error", text, got)
@@ -36,11 +37,14 @@ func TestArithmetic(t *testing.T) {
 				all = append(all, Interval{[]string{a, b}[i/16], i%16 + 1, i%16 + 1})
 			}
 		}
+
 		return NewSet(all...)
 	}
+
 	random := rand.New(rand.NewPCG(1, 1))
 	for range 500 {
-		x, y := random.Uint32()|random.Uint32(), random.Uint32()&random.Uint32()&random.Uint32()
+		x := random.Uint32() | random.Uint32()
+		y := random.Uint32() & random.Uint32() & random.Uint32()
 		s, other := setOf(x), setOf(y)
 		got := fmt.Sprint(s.Union(other), s.Subtract(other), other.Subtract(s), s.Contains(other), s.Count())
 		if want := fmt.Sprint(setOf(x|y), setOf(x&^y), setOf(y&^x), y&^x == 0, strings.Count(fmt.Sprintf("%b", x), "1")); got != want {

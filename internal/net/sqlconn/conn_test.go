@@ -36,6 +36,7 @@ func dial(t *testing.T, options sqlconn.Options) *sqlconn.Conn {
 		case "SELECT crash":
 			return nil, io.EOF
 		}
+
 		return []sqlconn.Row{{"query": query}}, nil
 	}
 

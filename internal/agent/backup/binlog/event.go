@@ -1,5 +1,5 @@
-// Package binlog copies the binary logs of MariaDB or MySQL into a repository as they grow, and fetches the part that leads from a backup to a
-// point in time.
+// Package binlog copies the binary logs of MariaDB or MySQL into a repository as they grow, and
+// fetches the part that leads from a backup to a point in time.
 package binlog
 
 import (
@@ -46,13 +46,14 @@ func (e event) begins() bool {
 	return e.kind == gtidEvent || e.kind == mysqlGTIDEvent || e.kind == anonymousGTIDEvent || e.kind == taggedGTIDEvent
 }
 
-// committed returns the second in which the transaction that e begins was committed on the primary. The header's time is that of
-// its last statement's start, but MySQL adds the commit's.
+// committed returns the second in which the transaction that e begins was committed on the primary.
+// The header's time is that of its last statement's start, but MySQL adds the commit's.
 func (e event) committed() time.Time {
 	const at, size, originalFollows = 42, 7, 1 << 55
 	if e.kind != mysqlGTIDEvent && e.kind != anonymousGTIDEvent || len(e.body) <= at+2*size {
 		return e.time
 	}
+
 	micros := little.Uint64(e.body[at:]) << 8 >> 8
 	if micros&originalFollows != 0 {
 		micros = little.Uint64(e.body[at+size:]) << 8 >> 8
@@ -60,27 +61,32 @@ func (e event) committed() time.Time {
 	if micros == 0 { // the primary is older than MySQL 8.0
 		return e.time
 	}
+
 	return time.UnixMicro(int64(micros)).Truncate(time.Second)
 }
 
-// scan visits the events of a log until visit returns false, and returns where it stopped. The error is io.ErrUnexpectedEOF if the
-// event there is cut short.
+// scan visits the events of a log until visit returns false, and returns where it stopped. The
+// error is io.ErrUnexpectedEOF if the event there is cut short.
 func scan(path string, visit func(event) bool) (offset int64, err error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return offset, err
 	}
 	defer f.Close()
-	in, head := bufio.NewReaderSize(f, 64<<10), make([]byte, headerSize)
+
+	in := bufio.NewReaderSize(f, 64<<10)
+	head := make([]byte, headerSize)
 	if _, err := io.ReadFull(in, head[:len(magic)]); err != nil || string(head[:len(magic)]) != magic {
 		return offset, fmt.Errorf("%s: expected a binary log", path)
 	}
+
 	for offset = int64(len(magic)); ; {
 		if _, err := io.ReadFull(in, head); errors.Is(err, io.EOF) {
 			return offset, nil
 		} else if err != nil {
 			return offset, err
 		}
+
 		size := int(little.Uint32(head[9:])) - headerSize
 		body, err := in.Peek(min(size, in.Size()))
 		if err != nil {
@@ -89,9 +95,11 @@ func scan(path string, visit func(event) bool) (offset int64, err error) {
 		if !visit(event{offset, time.Unix(int64(little.Uint32(head)), 0).UTC(), head[4], body}) {
 			return offset, nil
 		}
+
 		if _, err := in.Discard(size); err != nil {
 			return offset, io.ErrUnexpectedEOF
 		}
+
 		offset += int64(headerSize + size)
 	}
 }
@@ -105,15 +113,21 @@ func Describe(path, timeline string, server uint32) (*Log, error) {
 			l.Created = e.time
 			return true
 		}
-		if l.Begins.add(e); e.kind == previousGTIDsEvent {
-			l.MySQL, l.Executed = true, e.gtidSet().String()
+
+		l.Begins.add(e)
+		if e.kind == previousGTIDsEvent {
+			l.MySQL = true
+			l.Executed = e.gtidSet().String()
 		}
+
 		return false
 	})
+
 	var stat unix.Statx_t
 	if err == nil {
 		err = unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_BTIME, &stat)
 	}
+
 	sum := sha256.Sum256(fmt.Append(nil, l.Created.Unix(), l.Begins, stat.Btime.Sec, stat.Btime.Nsec))
 	l.Key = fmt.Sprintf("%s/%s-%x", timeline, filepath.Base(path), sum[:4])
 	return l, err

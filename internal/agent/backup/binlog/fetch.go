@@ -25,13 +25,22 @@ type Replay struct {
 // Fetch downloads the binary logs of p into a folder. If the time limit (to) is not zero, it cuts them before the first
 // transaction later than that. database names the database to restore, or is "" for all.
 func (p Path) Fetch(ctx context.Context, r *archive.Repository, folder, database string, to time.Time, count tool.Counter) (Replay, error) {
-	c := cutter{database: database, to: to, from: p.from, state: parseHistory(""), want: parseHistory(p.from.GTID), own: p.Own()}
+	c := cutter{
+		database: database,
+		to:       to,
+		from:     p.from,
+		state:    parseHistory(""),
+		want:     parseHistory(p.from.GTID),
+		own:      p.Own(),
+	}
+
 	for i, l := range p.Logs {
 		path := filepath.Join(folder, fmt.Sprintf("binlog.%06d", i))
 		fetched := l.retry(ctx, r, func() error { return l.fetch(ctx, r, path, count) })
 		if fetched != nil && !archive.Damaged(fetched) {
 			return Replay{}, fetched
 		}
+
 		// Damage after the wanted time does no harm.
 		switch done, err := c.cut(path, i == 0); {
 		case done && err == nil:
@@ -42,9 +51,11 @@ func (p Path) Fetch(ctx context.Context, r *archive.Repository, folder, database
 			return Replay{}, fmt.Errorf("%s: %w", l.folder(), err)
 		}
 	}
+
 	if !c.own && c.Transactions == 0 && !c.state.equal(c.want) {
 		return Replay{}, fmt.Errorf("the primary's binary logs don't have the backup's position %s", p.from.GTID)
 	}
+
 	return c.Replay, nil
 }
 
@@ -60,8 +71,9 @@ func (l *Log) Check(ctx context.Context, r *archive.Repository, count tool.Count
 	})
 }
 
-// retry calls read, which reads the log's pieces from the repository. If that fails because the server that uploads the log
-// has merged pieces meanwhile, retry reloads the list of pieces and calls read again.
+// retry calls read, which reads the log's pieces from the repository. If that fails because the
+// server that uploads the log has merged pieces meanwhile, retry reloads the list of pieces and
+// calls read again.
 func (l *Log) retry(ctx context.Context, r *archive.Repository, read func() error) error {
 	for {
 		var now Log
@@ -71,6 +83,7 @@ func (l *Log) retry(ctx context.Context, r *archive.Repository, read func() erro
 		if !damaged || r.GetRecord(ctx, l.record(), &now) != nil || slices.ContainsFunc(now.Pieces, unchanged) {
 			return err
 		}
+
 		l.Pieces = now.Pieces
 	}
 }
@@ -82,6 +95,7 @@ func (l *Log) fetch(ctx context.Context, r *archive.Repository, path string, cou
 		return err
 	}
 	defer f.Close()
+
 	for _, p := range l.Pieces {
 		if err := r.Read(ctx, p.File, count, func(in io.Reader) error { _, err := io.Copy(f, in); return err }); err != nil {
 			if cut := f.Truncate(p.Start); cut != nil {
@@ -90,6 +104,7 @@ func (l *Log) fetch(ctx context.Context, r *archive.Repository, path string, cou
 			return err
 		}
 	}
+
 	return f.Close()
 }
 
@@ -106,28 +121,41 @@ type cutter struct {
 // cut adds a log file to the replay. If the file has a transaction after the requested time, cut truncates it there and
 // reports done.
 func (c *cutter) cut(path string, first bool) (done bool, err error) {
-	incident, before := false, c.Transactions
+	incident := false
+	before := c.Transactions
+
 	end, err := scan(path, func(e event) bool {
-		started := c.Transactions > 0 || c.own && (!first || e.offset >= c.from.Offset) || !c.own && c.state.equal(c.want)
+		started := c.Transactions > 0 ||
+			c.own && (!first || e.offset >= c.from.Offset) ||
+			!c.own && c.state.equal(c.want)
 		if !started {
 			c.state.add(e)
 		}
+
 		if c.Transactions > 0 && c.Unrepeatable == nil {
 			if u, found := e.unrepeatable(); found && u.Touches(c.database) {
 				c.Unrepeatable = &u
 			}
 		}
+
 		if !started || !e.begins() && e.kind != incidentEvent {
 			return true
 		}
-		if done, incident = !c.to.IsZero() && e.committed().After(c.to), e.kind == incidentEvent; done || incident {
+
+		done = !c.to.IsZero() && e.committed().After(c.to)
+		incident = e.kind == incidentEvent
+		if done || incident {
 			return false
 		}
-		if c.Transactions++; c.Transactions == 1 {
+
+		c.Transactions++
+		if c.Transactions == 1 {
 			c.Offset = e.offset
 		}
+
 		return true
 	})
+
 	switch {
 	case done:
 		err = os.Truncate(path, end)
@@ -136,8 +164,10 @@ func (c *cutter) cut(path string, first bool) (done bool, err error) {
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		err = os.Truncate(path, end) // the server crashed while writing; the replay rolls that transaction back
 	}
+
 	if c.Transactions > before {
 		c.Files = append(c.Files, path)
 	}
+
 	return done, err
 }

@@ -83,6 +83,7 @@ func Load(ctx context.Context, r *archive.Repository) (x Index, damaged []error,
 		if path.Base(f.Name) != recordName {
 			continue
 		}
+
 		l := new(Log)
 		switch err := r.GetRecord(ctx, f.Name, l); {
 		case err == nil && Folder+"/"+l.Key != path.Dir(f.Name): // pruning removes the folder that the key names
@@ -95,6 +96,7 @@ func Load(ctx context.Context, r *archive.Repository) (x Index, damaged []error,
 			return nil, nil, err
 		}
 	}
+
 	return x, damaged, err
 }
 
@@ -112,6 +114,7 @@ func (p Path) Until() time.Time {
 			until = l.Until
 		}
 	}
+
 	return until
 }
 
@@ -121,8 +124,9 @@ func (p Path) Own() bool { return p.Logs[0].Key == p.from.Log }
 // Broken reports whether this sequence of binary logs ends at a gap: its last log names a successor that is not stored.
 func (p Path) Broken() bool { return p.Logs[len(p.Logs)-1].Next != "" }
 
-// Filters returns the binlog_do_db and binlog_ignore_db settings of each binary log in p that was written with any. If the
-// time limit (to) is not zero, it skips the logs that began later, but never the first log.
+// Filters returns the binlog_do_db and binlog_ignore_db settings of each binary log in p that was
+// written with any. If the time limit (to) is not zero, it skips the logs that began later, but
+// never the first log.
 func (p Path) Filters(to time.Time) (all []mariadb.LogFilter) {
 	for i, l := range p.Logs {
 		if l.Filter.Name() != "" && (i == 0 || to.IsZero() || !l.Created.After(to)) {
@@ -148,6 +152,7 @@ func (x Index) starts(at Position) (all []*Log) {
 	if own := x[at.Log]; own != nil {
 		all = append(all, own)
 	}
+
 	var best *Log
 	for _, l := range x {
 		// GTIDs repeat after a restore. The log must be older than the backup, and the newest such.
@@ -156,30 +161,34 @@ func (x Index) starts(at Position) (all []*Log) {
 			best = l
 		}
 	}
+
 	if best != nil {
 		all = append(all, best)
 	}
+
 	return all
 }
 
-// Paths returns each gapless sequence of binary logs that can be replayed on top of a backup taken at the given position.
-// The sequence that reaches the latest time comes first.
+// Paths returns each gapless sequence of binary logs that can be replayed on top of a backup taken
+// at the given position. The sequence that reaches the latest time comes first.
 func (x Index) Paths(from Position) (all []Path) {
 	for _, l := range x.starts(from) {
 		p := Path{from: from}
 		for ; l != nil && len(p.Logs) < len(x); l = x[l.Next] {
 			p.Logs = append(p.Logs, l)
 		}
+
 		if p.Own() && p.Logs[0].size() >= from.Offset || !p.Own() && p.Until().After(from.Time) {
 			all = append(all, p)
 		}
 	}
+
 	slices.SortStableFunc(all, func(a, b Path) int { return b.Until().Compare(a.Until()) })
 	return all
 }
 
-// Beyond reports whether the stored binary logs resume after a gap. That is so if a log begins at or after time t, and no
-// run of consecutive logs leads to it from the backup's position.
+// Beyond reports whether the stored binary logs resume after a gap. That is so if a log begins at
+// or after time t, and no run of consecutive logs leads to it from the backup's position.
 func (x Index) Beyond(from Position, t time.Time) bool {
 	reached := x.reached([]Position{from})
 	for _, l := range x {
@@ -187,6 +196,7 @@ func (x Index) Beyond(from Position, t time.Time) bool {
 			return true
 		}
 	}
+
 	return false
 }
 
@@ -202,18 +212,25 @@ func (x Index) reached(positions []Position) map[*Log]bool {
 			}
 		}
 	}
+
 	return reached
 }
 
-// Expired returns the folders of the binary logs that can be deleted. Such a log ends before every backup that stays, and
-// can't be replayed on top of any of them. kept holds the binary log positions of those backups.
+// Expired returns the folders of the binary logs that can be deleted. Such a log ends before every
+// backup that stays, and can't be replayed on top of any of them. kept holds the binary log
+// positions of those backups.
 func (x Index) Expired(kept []Position) (folders []string) {
 	reached := x.reached(kept)
 	for _, l := range x {
-		if len(kept) > 0 && !reached[l] && !slices.ContainsFunc(kept, func(at Position) bool { return !l.Until.Before(at.Time) || l.Created.After(at.Time) }) {
+		if len(kept) > 0 &&
+			!reached[l] &&
+			!slices.ContainsFunc(kept, func(at Position) bool {
+				return !l.Until.Before(at.Time) || l.Created.After(at.Time)
+			}) {
 			folders = append(folders, l.folder())
 		}
 	}
+
 	slices.Sort(folders)
 	return folders
 }

@@ -14,13 +14,14 @@ import (
 
 func hour(n int) time.Time { return time.Date(2026, 1, 1, n, 0, 0, 0, time.UTC) }
 
-// storedLogs returns the index of a repository in which server 1 has written a, b, c and d, and server 2 later e. b and c began
-// in the same second. Each log has 100 bytes, and takes 10.
+// storedLogs returns the index of a repository in which server 1 has written a, b, c and d, and
+// server 2 later e. b and c began in the same second. Each log has 100 bytes, and takes 10.
 func storedLogs(t *testing.T) Index {
 	place, err := store.Open(t.Context(), store.Config{Path: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	r := &archive.Repository{Store: place}
 	for _, l := range []Log{
 		{Key: "a", Server: 1, Created: hour(0), Until: hour(10), Next: "b"},
@@ -32,13 +33,17 @@ func storedLogs(t *testing.T) Index {
 		l.Pieces = []Piece{{End: 100, File: archive.File{Size: 10}}}
 		err = errors.Join(err, r.PutRecord(t.Context(), l.record(), l))
 	}
+
 	for _, name := range []string{"binlog/a/piece", "binlog/damaged/log.json"} {
 		err = errors.Join(err, r.Put(t.Context(), name, strings.NewReader("x")))
 	}
+
 	x, damaged, loadErr := Load(t.Context(), r)
-	if err = errors.Join(err, loadErr); err != nil || len(damaged) != 1 {
+	err = errors.Join(err, loadErr)
+	if err != nil || len(damaged) != 1 {
 		t.Fatalf("got the error %v and the damage %v, want one damaged record", err, damaged)
 	}
+
 	return x
 }
 
@@ -86,6 +91,7 @@ func TestPaths(t *testing.T) {
 		for _, p := range x.Paths(row.from) {
 			got = append(got, fmt.Sprintf("%s: %d bytes, %v", p.Logs[0].Key, p.Size(), p.Until().Sub(hour(0))))
 		}
+
 		if beyond := x.Beyond(row.from, hour(30)); !slices.Equal(got, row.want) || beyond != row.beyond {
 			t.Errorf("%s: got %q, %t; want %q, %t", row.name, got, beyond, row.want, row.beyond)
 		}

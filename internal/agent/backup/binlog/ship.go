@@ -39,15 +39,18 @@ func (s *Shipper) Ship(ctx context.Context, r *archive.Repository, c *mariadb.Co
 	if err != nil || info.Logs == "" {
 		return err
 	}
+
 	if info.Following {
 		until = until.Add(-info.Lag - time.Second) // the lag is in whole seconds
 	} else if info.Replica || info.Closed {
 		until = time.Time{} // it does not know what it has missed
 	}
+
 	files, err := c.Logs(ctx)
 	if err != nil {
 		return err
 	}
+
 	s.remember(info)
 	return s.shipFiles(ctx, r, info, files, until)
 }
@@ -57,24 +60,34 @@ func (s *Shipper) shipFiles(ctx context.Context, r *archive.Repository, info mar
 	if err != nil {
 		return err
 	}
+
 	for i, f := range files[len(files)-len(logs):] {
 		l := logs[i]
-		if l.Until, l.Filter = until, info.Filters.Log; i+1 < len(logs) {
+		l.Until = until
+		l.Filter = info.Filters.Log
+
+		if i+1 < len(logs) {
 			// A replica or a replaced primary may have been behind when it closed the log.
-			if l.Next, l.Until = logs[i+1].Key, logs[i+1].Created; info.Replica || info.Closed {
+			l.Next = logs[i+1].Key
+			l.Until = logs[i+1].Created
+			if info.Replica || info.Closed {
 				l.Until = time.Time{}
 			}
 		}
+
 		if err := l.ship(ctx, r, filepath.Join(info.Logs, f.Name), f.Size, l.Key == s.Mend); err != nil {
 			return fmt.Errorf("copy %s: %w", f.Name, err)
 		}
+
 		s.open = l.Key
 	}
+
 	return nil
 }
 
-// wanted picks which of the server's binary logs, listed in files, to copy to the repository, and returns their records. It
-// picks all logs since the one that was open at the previous copy, or else since the first log that a backup needs.
+// wanted picks which of the server's binary logs, listed in files, to copy to the repository, and
+// returns their records. It picks all logs since the one that was open at the previous copy, or
+// else since the first log that a backup needs.
 func (s *Shipper) wanted(ctx context.Context, info mariadb.Info, files []mariadb.Log) (logs []*Log, err error) {
 	local := Index{}
 	for _, f := range slices.Backward(files) {
@@ -85,10 +98,15 @@ func (s *Shipper) wanted(ctx context.Context, info mariadb.Info, files []mariadb
 		if err != nil {
 			break // purged or broken: a gap, and the logs after it still count
 		}
-		if logs, local[l.Key] = slices.Insert(logs, 0, l), l; l.Key == s.open {
+
+		logs = slices.Insert(logs, 0, l)
+		local[l.Key] = l
+
+		if l.Key == s.open {
 			return logs, nil
 		}
 	}
+
 	backups, err := s.Backups(ctx)
 	first := max(len(logs)-1, 0)
 	for _, at := range backups {
@@ -99,6 +117,7 @@ func (s *Shipper) wanted(ctx context.Context, info mariadb.Info, files []mariadb
 			first = 0 // the backup is older than every log that the server still has
 		}
 	}
+
 	return logs[first:], err
 }
 
@@ -110,19 +129,25 @@ func (l *Log) ship(ctx context.Context, r *archive.Repository, path string, size
 	if err := r.GetRecord(ctx, l.record(), &old); err != nil && !errors.Is(err, fs.ErrNotExist) && !archive.Damaged(err) {
 		return err
 	}
+
 	if mend && archive.Damaged(old.Check(ctx, r, nil)) {
-		old.Pieces, old.Next = nil, ""
+		old.Pieces = nil
+		old.Next = ""
 	}
+
 	if old.Next != "" {
 		return nil
 	}
+
 	if old.Filter.Name() != "" { // a filter changes only with a restart, which begins a new log; the format changes at any time
 		old.Filter.Statements = old.Filter.Statements || l.Filter.Statements
 		l.Filter = old.Filter
 	}
+
 	if l.Until.IsZero() || l.Until.Before(old.Until) && old.Until.Before(time.Now()) { // only a clock that was set back lowers it
 		l.Until = old.Until
 	}
+
 	// Crash recovery may have cut transactions off the log.
 	l.Pieces = slices.DeleteFunc(slices.Clone(old.Pieces), func(p Piece) bool { return p.End > size })
 	if l.size() < size {
@@ -130,15 +155,18 @@ func (l *Log) ship(ctx context.Context, r *archive.Repository, path string, size
 			return err
 		}
 	}
+
 	if err := r.PutRecord(ctx, l.record(), l); err != nil || slices.Equal(l.Pieces, old.Pieces) {
 		return err
 	}
+
 	files, err := r.List(ctx, l.folder())
 	for _, f := range files {
 		if f.Name != l.record() && !slices.ContainsFunc(l.Pieces, func(p Piece) bool { return p.Name == f.Name }) {
 			err = errors.Join(err, r.Remove(ctx, f.Name))
 		}
 	}
+
 	return err
 }
 
@@ -151,16 +179,19 @@ func (l *Log) addPiece(ctx context.Context, r *archive.Repository, path string, 
 		}
 		l.Pieces = l.Pieces[:len(l.Pieces)-1]
 	}
+
 	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
+
 	p := Piece{Start: l.size(), End: end}
 	p.File, err = r.Write(ctx, fmt.Sprintf("%s/%012d-%012d", l.folder(), p.Start, end), func(w io.Writer) error {
 		_, err := io.CopyN(w, io.NewSectionReader(f, p.Start, end-p.Start), end-p.Start)
 		return err
 	})
+
 	l.Pieces = append(l.Pieces, p)
 	return err
 }

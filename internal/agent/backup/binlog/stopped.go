@@ -14,8 +14,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/mariadb"
 )
 
-// A source describes the MariaDB server whose binary logs a Shipper copies, so that it can still copy them once the server
-// has stopped.
+// A source describes the MariaDB server whose binary logs a Shipper copies, so that it can still
+// copy them once the server has stopped.
 type source struct {
 	Timeline string `json:"timeline"`
 	ServerID uint32 `json:"server_id"`
@@ -41,10 +41,12 @@ func (s *Shipper) ShipStopped(ctx context.Context, r *archive.Repository) error 
 	if archive.LoadRecord(s.Memory, &was) != nil {
 		return nil
 	}
+
 	index, err := os.ReadFile(was.Index)
 	if now, _ := mariadb.Timeline(was.System, was.ServerID); err != nil || now != "" && now != was.Timeline {
 		return nil
 	}
+
 	var files []mariadb.Log
 	var until time.Time
 	for line := range strings.Lines(string(index)) {
@@ -53,22 +55,37 @@ func (s *Shipper) ShipStopped(ctx context.Context, r *archive.Repository) error 
 			files = nil // the logs before a missing one don't lead to those after it
 			continue
 		}
-		if files = append(files, mariadb.Log{Name: stat.Name(), Size: stat.Size()}); !was.Replica {
+
+		files = append(files, mariadb.Log{Name: stat.Name(), Size: stat.Size()})
+		if !was.Replica {
 			until = stat.ModTime().UTC().Truncate(time.Second).Add(time.Second) // after that, another server may have taken over
 		}
 	}
+
 	if len(files) == 0 || files[len(files)-1] == s.stopped {
 		return nil
 	}
+
 	last := &files[len(files)-1]
 	seen := *last
-	if last.Size, err = scan(filepath.Join(was.Logs, last.Name), func(event) bool { return true }); err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
+
+	last.Size, err = scan(filepath.Join(was.Logs, last.Name), func(event) bool { return true })
+	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
 		return err
 	}
-	info := mariadb.Info{Timeline: was.Timeline, ServerID: was.ServerID, Replica: was.Replica, Logs: was.Logs, Filters: mariadb.Filters{Log: was.Filter}}
+
+	info := mariadb.Info{
+		Timeline: was.Timeline,
+		ServerID: was.ServerID,
+		Replica:  was.Replica,
+		Logs:     was.Logs,
+		Filters:  mariadb.Filters{Log: was.Filter},
+	}
+
 	if err := s.shipFiles(ctx, r, info, files, until); err != nil {
 		return err
 	}
+
 	s.stopped = seen
 	return nil
 }

@@ -28,6 +28,7 @@ func TestOnlyAFullServerIsAskedAtItsAdminPort(t *testing.T) {
 	mysql.RegisterDialContext("tcp", func(_ context.Context, address string) (net.Conn, error) { return nil, errors.New(address) })
 	defer mysql.DeregisterDialContext("tcp")
 	defer mysql.DeregisterDialContext("unix")
+
 	for _, c := range []struct {
 		name    string
 		account Account
@@ -50,6 +51,7 @@ func TestOnlyAFullServerIsAskedAtItsAdminPort(t *testing.T) {
 func TestBackupProgramTriesTheAdminPort(t *testing.T) {
 	folder := t.TempDir()
 	t.Setenv("PATH", folder+":"+os.Getenv("PATH"))
+
 	for complaint, works := range map[string]bool{"Failed to connect to MariaDB server": true, "Error: failed to copy": false} {
 		script := "#!/bin/sh\n[ \"$MYSQL_PWD\" = secret ] || { echo " + complaint + " >&2; exit 1; }\necho 'completed OK!' >&2\n"
 		if err := os.WriteFile(folder+"/mariadb-backup", []byte(script), 0o700); err != nil {

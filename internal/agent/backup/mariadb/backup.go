@@ -47,7 +47,8 @@ type Packed struct {
 	Doubt          string         // MySQL: why the checksums are of the copy, and not of the live server
 }
 
-// ArchiveName returns the name of what Job.Pack writes for a flavor, without the extensions for compression and encryption.
+// ArchiveName returns the name of what Job.Pack writes for a flavor, without the extensions for
+// compression and encryption.
 func ArchiveName(f flavor.Flavor) string {
 	if f == flavor.MySQL {
 		return "mysql.tar"
@@ -55,7 +56,8 @@ func ArchiveName(f flavor.Flavor) string {
 	return "mariadb.mbstream"
 }
 
-// Pack writes the server's archive. MariaDB blocks commits near the end, so w must not stall. The error may be ErrRenamed or a
+// Pack writes the server's archive. MariaDB blocks commits near the end, so w must not stall. The
+// error may be ErrRenamed or a
 // *DamageError.
 func (j Job) Pack(ctx context.Context, w io.Writer) (p Packed, err error) {
 	c, err := j.Account.ConnectToRead(ctx)
@@ -63,12 +65,15 @@ func (j Job) Pack(ctx context.Context, w io.Writer) (p Packed, err error) {
 		return p, err
 	}
 	defer c.Close()
+
 	if j.Work, err = os.MkdirTemp(j.Work, ""); err != nil {
 		return p, err
 	}
+
 	if p.Settings, err = c.Settings(ctx); err != nil {
 		return p, err
 	}
+
 	err = c.dialect.pack(ctx, j, c, w, &p)
 	return p, err
 }
@@ -77,23 +82,28 @@ func (mariaDialect) pack(ctx context.Context, j Job, c *Conn, w io.Writer, p *Pa
 	if err := c.exec(ctx, checkpoint); err != nil && !sqlconn.IsServerError(err) { // it needs SUPER, and only saves space
 		return err
 	}
+
 	frozen := errors.New("mariadb-backup never sent BACKUP STAGE END: expected MariaDB 10.6 or later")
 	if err := j.run(ctx, w, func() { frozen = p.freeze(ctx, c, j.Data, j.Exclude) }); err != nil {
 		return err
 	}
-	if err = frozen; err == nil {
+
+	err = frozen
+	if err == nil {
 		err = p.note(ctx, c, j.Data, j.Noting(int64(len(p.Tables))))
 	}
 	if err != nil {
 		return fmt.Errorf("note the tables' checksums: %w", err)
 	}
+
 	p.FromLSN, p.ToLSN, err = readCheckpoints(j.Work)
 	return err
 }
 
-// checkpoint is an SQL block that has InnoDB flush dirty pages for up to two seconds before a backup. The next incremental
-// backup copies every page changed since this backup's checkpoint, which on a quiet server could be days old. The server
-// runs the block to its end, and so restores its flush settings, even if the client dies.
+// checkpoint is an SQL block that has InnoDB flush dirty pages for up to two seconds before a
+// backup. The next incremental backup copies every page changed since this backup's checkpoint,
+// which on a quiet server could be days old. The server runs the block to its end, and so restores
+// its flush settings, even if the client dies.
 var checkpoint = `BEGIN NOT ATOMIC
 	DECLARE high DOUBLE DEFAULT @@innodb_max_dirty_pages_pct;
 	DECLARE low DOUBLE DEFAULT @@innodb_max_dirty_pages_pct_lwm;
@@ -117,6 +127,7 @@ func (j Job) run(ctx context.Context, w io.Writer, locked func()) error {
 	if err != nil {
 		return err
 	}
+
 	local := sqlconn.Login{Network: "unix", Address: j.Account.Socket, User: j.Account.User, Password: password}
 	err = j.runAs(ctx, local, w, locked)
 	if _, failed := errors.AsType[connectError](err); failed {
@@ -124,6 +135,7 @@ func (j Job) run(ctx context.Context, w io.Writer, locked func()) error {
 			return j.runAs(ctx, l, w, locked)
 		}
 	}
+
 	return err
 }
 
@@ -133,12 +145,14 @@ func (j Job) runAs(ctx context.Context, l sqlconn.Login, w io.Writer, locked fun
 		return err
 	}
 	defer work.Close()
+
 	socket := socketIn(work, "relay")
 	stop, err := relay(ctx, socket, l, locked)
 	if err != nil {
 		return err
 	}
 	defer stop()
+
 	cmd := tool.Command(ctx, "mariadb-backup", "--no-defaults", "--backup", "--stream=mbstream", "--host=localhost", "--socket="+socket, "--skip-ssl",
 		"--skip-ssl-verify-server-cert", "--user="+l.User, "--extra-lsndir="+j.Work, "--target-dir="+filepath.Join(j.Work, "target"), "--tmpdir="+j.Work,
 		"--log-copy-interval=100", openFiles())
@@ -148,11 +162,15 @@ func (j Job) runAs(ctx context.Context, l sqlconn.Login, w io.Writer, locked fun
 	if len(j.Exclude) > 0 {
 		cmd.Args = append(cmd.Args, exclude(j.Exclude))
 	}
-	cmd.Stdout, cmd.Env = w, append(cmd.Env, "MYSQL_PWD="+l.Password)
+
+	cmd.Stdout = w
+	cmd.Env = append(cmd.Env, "MYSQL_PWD="+l.Password)
 	renames := &watcher{text: ".ren\n"} // mariadb-backup logs such a file for each renamed table
 	cmd.Stderr = io.MultiWriter(cmd.Stderr, renames)
+
 	started := time.Now()
-	switch err = completed(cmd); {
+	err = completed(cmd)
+	switch {
 	case err != nil && strings.Contains(cmd.Log(), "Failed to connect to "):
 		return connectError{err}
 	case err != nil:
@@ -160,6 +178,7 @@ func (j Job) runAs(ctx context.Context, l sqlconn.Login, w io.Writer, locked fun
 	case renames.seen && j.Since > 0:
 		return ErrRenamed
 	}
+
 	return nil
 }
 
@@ -176,7 +195,8 @@ type watcher struct {
 
 func (w *watcher) Write(p []byte) (int, error) {
 	all := w.rest + string(p)
-	w.seen, w.rest = w.seen || strings.Contains(all, w.text), all[max(len(all)-len(w.text), 0):]
+	w.seen = w.seen || strings.Contains(all, w.text)
+	w.rest = all[max(len(all)-len(w.text), 0):]
 	return len(p), nil
 }
 
@@ -185,15 +205,17 @@ func (w *watcher) Write(p []byte) (int, error) {
 func openFiles() string {
 	var limit unix.Rlimit
 	_ = unix.Getrlimit(unix.RLIMIT_NOFILE, &limit) // 0 is mariadb-backup's default
+
 	const enough = 1 << 18
 	if limit.Max < enough && unix.Setrlimit(unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: limit.Cur, Max: enough}) == nil { // root may
 		limit.Max = enough
 	}
+
 	return fmt.Sprint("--open-files-limit=", min(limit.Max, enough))
 }
 
-// completed runs mariadb-backup, and returns an error unless it also logs "completed OK!". Its exit status alone does not
-// prove success.
+// completed runs mariadb-backup, and returns an error unless it also logs "completed OK!". Its exit
+// status alone does not prove success.
 func completed(cmd *tool.Cmd) error {
 	err := cmd.Run()
 	if err == nil && !strings.Contains(cmd.Log(), "completed OK!") {
@@ -202,6 +224,7 @@ func completed(cmd *tool.Cmd) error {
 	if err != nil && strings.Contains(cmd.Log(), "error number 24 ") {
 		return errors.New("mariadb-backup opens every table at once: raise ulimit -Hn, or LimitNOFILE, above the number of tables")
 	}
+
 	return err
 }
 
@@ -210,6 +233,7 @@ func readCheckpoints(folder string) (from, to uint64, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		text, err = os.ReadFile(filepath.Join(folder, "mariadb_backup_checkpoints")) // since MariaDB 11.1
 	}
+
 	values := map[string]uint64{}
 	for line := range strings.Lines(string(text)) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " = ")
@@ -218,6 +242,7 @@ func readCheckpoints(folder string) (from, to uint64, err error) {
 	if err == nil && values["to_lsn"] == 0 {
 		err = fmt.Errorf("mariadb-backup left no to_lsn in %s: is the disk full?", folder)
 	}
+
 	return values["from_lsn"], values["to_lsn"], err
 }
 
@@ -231,5 +256,6 @@ func Size(data string) (bytes int64) {
 		}
 		return nil
 	})
+
 	return bytes
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/wire"
 )
 
-// Keep ends a restore without replacing the live tables: the restored tables stay in their staging database, l.New. That
-// copy has no foreign keys, triggers, views, routines or events.
+// Keep ends a restore without replacing the live tables: the restored tables stay in their staging
+// database, l.New. That copy has no foreign keys, triggers, views, routines or events.
 func (t *Transfer) Keep(ctx context.Context, l *Load) error {
 	if err := t.Live.dropKeys(ctx, l.New); err != nil {
 		return err
@@ -27,20 +27,25 @@ func (t *Transfer) Count(ctx context.Context, l *Load) (*Rows, error) {
 	for _, table := range l.Tables {
 		rows.Copy += table.Rows
 	}
+
 	live, err := l.tablesIn(ctx, t.Live)
 	if err != nil {
 		return nil, err
 	}
+
 	for _, table := range slices.DeleteFunc(live, func(t Table) bool { return !t.stored() }) {
 		_, source, err := t.Live.columns(ctx, table)
 		if err != nil {
 			return nil, err
 		}
+
 		r, err := t.Live.row(ctx, "SELECT COUNT(*) n FROM "+source)
 		if err != nil {
 			return nil, err
 		}
+
 		rows.Live += r.Int("n")
 	}
+
 	return &rows, nil
 }

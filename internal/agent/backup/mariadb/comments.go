@@ -12,13 +12,16 @@ import (
 // tableMap matches the comment in which mariadb-binlog or mysqlbinlog names the table of a row event.
 var tableMap = lazy.Compile("^#\\d{6} [^\t\n]*\tTable_map: (?:`[^`]*`)+\\.(?:`[^`]*`)+ mapped to number \\d")
 
-// maxTableMap is an upper bound, in bytes, on the Table_map comment in which mariadb-binlog names the table of a row event.
+// maxTableMap is an upper bound, in bytes, on the Table_map comment in which mariadb-binlog names
+// the table of a row event.
 const maxTableMap = 1024
 
-// joinComments copies mariadb-binlog's output. That program prints a line break in a table's name as it is, which ends the
-// comment, so the client would run the rest of the name as SQL. Such a line break becomes a blank.
+// joinComments copies mariadb-binlog's output. That program prints a line break in a table's name
+// as it is, which ends the comment, so the client would run the rest of the name as SQL. Such a
+// line break becomes a blank.
 func joinComments(to io.Writer, from io.Reader) error {
-	r, w := bufio.NewReaderSize(from, 64<<10), bufio.NewWriterSize(to, 64<<10)
+	r := bufio.NewReaderSize(from, 64<<10)
+	w := bufio.NewWriterSize(to, 64<<10)
 	for lineStart := true; ; {
 		if head, _ := r.Peek(maxTableMap); lineStart && bytes.HasPrefix(head, []byte("#")) { // ReadSlice meets the error again
 			if comment := brokenComment(head); comment != nil {
@@ -26,11 +29,15 @@ func joinComments(to io.Writer, from io.Reader) error {
 				_, _ = r.Discard(len(comment))
 			}
 		}
+
 		line, err := r.ReadSlice('\n')
 		if _, err := w.Write(line); err != nil {
 			return err
 		}
-		switch lineStart = err == nil; {
+
+		lineStart = err == nil
+
+		switch {
 		case errors.Is(err, io.EOF):
 			return w.Flush()
 		case err != nil && !errors.Is(err, bufio.ErrBufferFull):

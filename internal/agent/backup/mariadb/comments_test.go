@@ -22,10 +22,12 @@ func TestJoinComments(t *testing.T) {
 		long + "\n" + event("`s`.`a\nb`"): long + "\n" + event("`s`.`a b`"),
 	} {
 		var got strings.Builder
-		if err := joinComments(&got, iotest.HalfReader(strings.NewReader(in))); err != nil || got.String() != want {
+		err := joinComments(&got, iotest.HalfReader(strings.NewReader(in)))
+		if err != nil || got.String() != want {
 			t.Errorf("%.200q: got %.200q, %v", in, got.String(), err)
 		}
 	}
+
 	broken := io.MultiReader(strings.NewReader(text), iotest.ErrReader(io.ErrClosedPipe))
 	if err := joinComments(io.Discard, broken); !errors.Is(err, io.ErrClosedPipe) {
 		t.Errorf("a broken pipe: got %v", err)

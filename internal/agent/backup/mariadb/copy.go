@@ -28,36 +28,41 @@ type copier struct {
 	size int
 }
 
-// insertInto returns "INSERT INTO name (columns) " for the table with t's name in the session's current database. It also
-// returns the comma-separated column names alone.
+// insertInto returns "INSERT INTO name (columns) " for the table with t's name in the session's
+// current database. It also returns the comma-separated column names alone.
 func insertInto(t Table, columns []column) (insert, names string) {
 	var all []string
 	for _, c := range columns {
 		all = append(all, c.name)
 	}
+
 	names = strings.Join(all, ",")
 	insert = "INSERT INTO " + sqlconn.QuoteName(t.Name) + " (" + names + ") "
 	if t.Type == "SYSTEM VERSIONED" {
 		insert = "SET STATEMENT system_versioning_insert_history=1 FOR " + insert
 	}
+
 	return insert, names
 }
 
-// copyRows copies the rows of t between two sessions, into the table of the same name in the destination's current database.
-// It does not use mariadb-dump, which would round FLOAT columns.
+// copyRows copies the rows of t between two sessions, into the table of the same name in the
+// destination's current database. It does not use mariadb-dump, which would round FLOAT columns.
 func copyRows(ctx context.Context, from, to *Conn, t Table, count tool.Counter) error {
 	columns, source, err := from.columns(ctx, t)
 	if err != nil {
 		return err
 	}
+
 	limit, err := to.row(ctx, "SELECT @@max_allowed_packet packet")
 	if err != nil {
 		return err
 	}
+
 	var reads []string
 	for _, c := range columns {
 		reads = append(reads, c.read)
 	}
+
 	insert, _ := insertInto(t, columns)
 	c := copier{to: to, insert: insert + "VALUES ", columns: columns, packet: int(limit.Int("packet")), count: count}
 	err = from.conn.EachRaw(ctx, "SELECT "+strings.Join(reads, ",")+" FROM "+source, func(_ []string, values []sql.RawBytes) error {
@@ -66,20 +71,24 @@ func copyRows(ctx context.Context, from, to *Conn, t Table, count tool.Counter) 
 	if err != nil {
 		return err
 	}
+
 	return c.flush(ctx)
 }
 
 func (c *copier) add(ctx context.Context, values []sql.RawBytes) (err error) {
-	texts, size := make([]string, len(values)), 0
+	texts := make([]string, len(values))
+	size := 0
 	for i, v := range values {
 		texts[i] = c.columns[i].constant(v)
 		size += len(texts[i]) + 2
 	}
+
 	if c.size+size > min(batch, c.packet/2) {
 		if err := c.flush(ctx); err != nil {
 			return err
 		}
 	}
+
 	if size > c.packet/2 { // the next row flushes this one before it sets the variables again
 		for i, v := range values {
 			if c.columns[i].form == asBytes && len(v) > 64 {
@@ -89,23 +98,29 @@ func (c *copier) add(ctx context.Context, values []sql.RawBytes) (err error) {
 			}
 		}
 	}
-	c.rows, c.size = append(c.rows, "("+strings.Join(texts, ",")+")"), c.size+size
+
+	c.rows = append(c.rows, "("+strings.Join(texts, ",")+")")
+	c.size = c.size + size
 	return nil
 }
 
-// sendAhead uploads a column's value to an SQL user variable in several statements, and returns the variable's name for use
-// in an INSERT. That is needed for a row too large for one statement.
+// sendAhead uploads a column's value to an SQL user variable in several statements, and returns the
+// variable's name for use in an INSERT. That is needed for a row too large for one statement.
 func (c *copier) sendAhead(ctx context.Context, column int, value []byte) (string, error) {
 	if len(value) > c.packet {
-		return "", fmt.Errorf("a value of %s has %d bytes: raise the server's max_allowed_packet to that", c.columns[column].name, len(value))
+		return "", fmt.Errorf("a value of %s has %d bytes: raise the server's max_allowed_packet to that",
+			c.columns[column].name, len(value))
 	}
-	variable, start := fmt.Sprint("@value", column), "_binary''"
+
+	variable := fmt.Sprint("@value", column)
+	start := "_binary''"
 	for piece := range slices.Chunk(value, c.packet/3) { // escapes can double it
 		if err := c.to.exec(ctx, "SET "+variable+"=CONCAT("+start+", _binary"+sqlconn.QuoteString(string(piece))+")"); err != nil {
 			return "", err
 		}
 		start = variable
 	}
+
 	return variable, nil
 }
 
@@ -113,9 +128,12 @@ func (c *copier) flush(ctx context.Context) error {
 	if len(c.rows) == 0 {
 		return nil
 	}
+
 	err := c.to.exec(ctx, c.insert+strings.Join(c.rows, ","))
 	c.count(int64(len(c.rows)))
-	c.rows, c.size = c.rows[:0], 0
+	c.rows = c.rows[:0]
+	c.size = 0
+
 	return err
 }
 
@@ -131,5 +149,6 @@ func (c column) constant(value sql.RawBytes) string {
 	case c.form == asJSON:
 		return cmp.Or(tabledef.JSON(string(value)), sqlconn.QuoteString(string(value)))
 	}
+
 	return sqlconn.QuoteString(string(value))
 }

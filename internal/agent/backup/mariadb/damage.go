@@ -31,15 +31,17 @@ var damagedFile = lazy.Compile(`File (\S+) seems to be corrupted|Failed to valid
 // tableMoved matches the errors of mariadb-backup about a file that is no longer the table that it expected.
 var tableMoved = lazy.Compile(`(?i)InnoDB: .*(\.ibd|tablespace)`)
 
-// explainFailure turns the error of a mariadb-backup into a *DamageError if its log blames a table of the site. But that program
-// also blames a healthy table that is renamed just as it opens the file, so for a table that has moved the error is ErrRenamed.
+// explainFailure turns the error of a mariadb-backup into a *DamageError if its log blames a table
+// of the site. But that program also blames a healthy table that is renamed just as it opens the
+// file, so for a table that has moved the error is ErrRenamed.
 func explainFailure(log, data string, started time.Time, err error) error {
 	renamed := fmt.Errorf("%w; perhaps %w", err, ErrRenamed)
 	if match := damagedFile.FindStringSubmatch(log); match != nil {
 		path := strings.Join(match[1:], "")
 		name, _, _ := strings.Cut(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)), "#")
 		database := filepath.Base(filepath.Dir(path))
-		if _, missing := os.Stat(filepath.Join(data, database)); missing == nil && database != "." && database != "mysql" {
+		_, missing := os.Stat(filepath.Join(data, database))
+		if missing == nil && database != "." && database != "mysql" {
 			file := database + "/" + name
 			if moved(data, file, filepath.Base(path), started) {
 				return renamed
@@ -47,17 +49,22 @@ func explainFailure(log, data string, started time.Time, err error) error {
 			return &DamageError{file, err}
 		}
 	}
+
 	if tableMoved.MatchString(err.Error()) {
 		return renamed
 	}
+
 	return err
 }
 
-// moved reports whether a table was renamed, rebuilt or dropped since a moment. The server moves the .ibd before the .frm.
+// moved reports whether a table was renamed, rebuilt or dropped since a moment. The server moves
+// the .ibd before the .frm.
 func moved(data, table, engineFile string, since time.Time) bool {
 	_, missing := os.Stat(filepath.Join(data, filepath.Dir(table), engineFile))
 	frm := definitionOf(data, Table{file: table})
-	return missing != nil && filepath.Ext(engineFile) == ".ibd" || frm.inode == 0 || time.Unix(frm.changed.Unix()).After(since.Add(-clockTick))
+	return missing != nil && filepath.Ext(engineFile) == ".ibd" ||
+		frm.inode == 0 ||
+		time.Unix(frm.changed.Unix()).After(since.Add(-clockTick))
 }
 
 // clockTick is how far a file's times can be behind the clock.
@@ -74,8 +81,9 @@ func exclude(files []string) string {
 
 // damaged reports whether the server refused a statement because a table's files are corrupt or missing.
 func damaged(err error) bool {
-	// Errors of the engines, then: file not found, engine's error, bad .frm, bad index, crashed (twice), index corrupt, tablespace
-	// missing, tablespace discarded, table corrupt, not in the engine.
+	// Errors of the engines, then: file not found, engine's error, bad .frm, bad index, crashed
+	// (twice), index corrupt, tablespace missing, tablespace discarded, table corrupt, not in the
+	// engine.
 	return sqlconn.IsError(err, 29, 126, 127, 130, 144, 145, 1017, 1030, 1033, 1034, 1194, 1195, 1712, 1812, 1814, 1877, 1932)
 }
 
@@ -88,6 +96,7 @@ func (s *Scratch) Forget(ctx context.Context, noted []Table) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -97,18 +106,26 @@ func (l *Load) setAside(ctx context.Context, c *Conn, tables []Table, folder str
 	if err != nil {
 		return err
 	}
+
 	for _, t := range tables {
 		if _, err := c.row(ctx, "SHOW CREATE TABLE "+t.quoted()); !damaged(err) {
 			continue // the switch meets any other error again
 		}
-		if c.sql.fileOf == "''" && strings.ContainsFunc(t.String(), func(r rune) bool { return r > unicode.MaxASCII && !unicode.Is(unicode.Han, r) }) {
+
+		if c.sql.fileOf == "''" &&
+			strings.ContainsFunc(t.String(), func(r rune) bool {
+				return r > unicode.MaxASCII && !unicode.Is(unicode.Han, r)
+			}) {
 			return fmt.Errorf("table %q is damaged, and Drover can't name its files: copy them if you need them, and drop the table", t)
 		}
+
 		if err := copyFiles(info.Data, folder, t.file); err != nil {
 			return fmt.Errorf("keep the files of the damaged table %q: %w: make room, or drop the table", t, err)
 		}
+
 		l.Damaged = append(l.Damaged, t)
 	}
+
 	return nil
 }
 
@@ -118,9 +135,11 @@ func copyFiles(data, folder, table string) error {
 	if err != nil {
 		return err
 	}
+
 	if err := os.MkdirAll(filepath.Join(folder, database), 0o700); err != nil {
 		return err
 	}
+
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), name+".") || strings.HasPrefix(e.Name(), name+"#") {
 			if err := copyFile(filepath.Join(data, database, e.Name()), filepath.Join(folder, database, e.Name()), true); err != nil {
@@ -128,6 +147,7 @@ func copyFiles(data, folder, table string) error {
 			}
 		}
 	}
+
 	return nil
 }
 
@@ -137,19 +157,24 @@ func copyFile(from, to string, durable bool) error {
 		return err
 	}
 	defer in.Close()
+
 	out, err := os.Create(to)
 	if err != nil {
 		return err
 	}
-	if _, err = io.Copy(out, in); err == nil && durable {
+
+	_, err = io.Copy(out, in)
+	if err == nil && durable {
 		err = out.Sync()
 	}
+
 	return errors.Join(err, out.Close())
 }
 
-// replaceDamaged returns the statements that let a restore rename live tables that the server can't open. The first list
-// runs before the RENAME TABLE, and replaces each damaged table with a dummy table. The second runs after it, and drops the
-// renamed table's foreign keys. Only the second is meant for the replicas, which keep their own copy of the table.
+// replaceDamaged returns the statements that let a restore rename live tables that the server can't
+// open. The first list runs before the RENAME TABLE, and replaces each damaged table with a dummy
+// table. The second runs after it, and drops the renamed table's foreign keys. Only the second is
+// meant for the replicas, which keep their own copy of the table.
 func (l *Load) replaceDamaged(ctx context.Context, c *Conn) (before, after []statement, err error) {
 	for _, t := range l.Damaged {
 		keys, err := c.rows(ctx, "SELECT SUBSTRING(id, LOCATE('/', id)+1) name FROM "+c.sql.damagedKeys+" WHERE BINARY for_name="+
@@ -157,12 +182,19 @@ func (l *Load) replaceDamaged(ctx context.Context, c *Conn) (before, after []sta
 		if err != nil {
 			return nil, nil, err
 		}
+
 		for _, r := range keys {
-			after = append(after, foreignKey{name: r["name"], child: Table{Database: l.Old, Name: t.Name}, ifExists: c.sql.ifExists}.drop())
+			after = append(after, foreignKey{
+				name:     r["name"],
+				child:    Table{Database: l.Old, Name: t.Name},
+				ifExists: c.sql.ifExists,
+			}.drop())
 		}
+
 		// With a bad .frm, the first DROP removes only that file.
 		drop := plain("DROP TABLE IF EXISTS %s", t.quoted())
 		before = append(before, drop, drop, c.placeholder(t.quoted()))
 	}
+
 	return before, after, nil
 }

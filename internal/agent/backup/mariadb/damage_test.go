@@ -16,7 +16,9 @@ func TestExplainFailure(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	beforeFiles, afterFiles := time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
+
+	beforeFiles := time.Now().Add(-time.Hour)
+	afterFiles := time.Now().Add(time.Hour)
 	for _, row := range []struct {
 		name, file string
 		started    time.Time
@@ -38,6 +40,7 @@ func TestExplainFailure(t *testing.T) {
 		} else if errors.Is(err, ErrRenamed) {
 			got = "renamed"
 		}
+
 		if got != row.want {
 			t.Errorf("%s: got %s, want %s", row.name, got, row.want)
 		}

@@ -17,8 +17,9 @@ import (
 	"github.com/drover-lvs/drover/internal/net/flavor"
 )
 
-// Unpack unpacks the archive of a server with the version v into the new folder increment. For a full backup, that is data. For
-// any other, it is a folder beside data, which has the prepared base. Call Prepare next.
+// Unpack unpacks the archive of a server with the version v into the new folder increment. For a
+// full backup, that is data. For any other, it is a folder beside data, which has the prepared
+// base. Call Prepare next.
 func Unpack(ctx context.Context, v flavor.Version, r io.Reader, data, increment string) error {
 	return dialectOf(v).unpack(ctx, r, data, increment)
 }
@@ -27,16 +28,20 @@ func (mariaDialect) unpack(ctx context.Context, r io.Reader, _, folder string) e
 	if err := os.Mkdir(folder, 0o700); err != nil {
 		return err
 	}
+
 	cmd := tool.Command(ctx, "mbstream", "--extract", "--directory="+folder)
 	cmd.Stdin = r
+
 	if err := cmd.Run(); err != nil {
 		return err
 	}
+
 	// An .isl file points to a table outside the data directory: to the live one.
 	links, err := fs.Glob(os.DirFS(folder), "*/*.isl")
 	for _, link := range links {
 		err = errors.Join(err, os.Remove(filepath.Join(folder, link)))
 	}
+
 	return err
 }
 
@@ -54,10 +59,12 @@ func (mariaDialect) prepare(ctx context.Context, data, increment string) error {
 	if increment == data {
 		return completed(cmd)
 	}
+
 	cmd.Args = append(cmd.Args, "--incremental-dir="+increment)
 	if err := completed(cmd); err != nil {
 		return err
 	}
+
 	return os.RemoveAll(increment)
 }
 
@@ -72,14 +79,18 @@ func CheckUnused(data string) error {
 		if err != nil {
 			return err
 		}
+
 		lock := unix.Flock_t{Type: unix.F_WRLCK}
 		if err := errors.Join(unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock), f.Close()); err != nil {
 			return err
 		}
+
 		if lock.Type != unix.F_UNLCK {
-			return fmt.Errorf("process %d uses %s but does not answer: stop it, or correct socket in the configuration", lock.Pid, data)
+			return fmt.Errorf("process %d uses %s but does not answer: stop it, or correct socket in the configuration",
+				lock.Pid, data)
 		}
 	}
+
 	return nil
 }
 
@@ -93,24 +104,28 @@ func FlavorIn(data string) flavor.Flavor {
 	return ""
 }
 
-// KeepOwnFiles copies what belongs to the machine from an old data directory of MySQL to a restored one: the settings of SET PERSIST,
-// and the keys and certificates that clients may know.
+// KeepOwnFiles copies what belongs to the machine from an old data directory of MySQL to a restored
+// one: the settings of SET PERSIST, and the keys and certificates that clients may know.
 func KeepOwnFiles(data, replaced string) error {
 	if FlavorIn(replaced) != flavor.MySQL {
 		return nil
 	}
+
 	entries, err := os.ReadDir(replaced)
 	for _, e := range entries {
-		if name := e.Name(); e.Type().IsRegular() && (name == "mysqld-auto.cnf" || filepath.Ext(name) == ".pem") {
+		name := e.Name()
+		if e.Type().IsRegular() && (name == "mysqld-auto.cnf" || filepath.Ext(name) == ".pem") {
 			to := filepath.Join(data, name)
 			err = errors.Join(err, copyFile(filepath.Join(replaced, name), to, true), os.Chmod(to, 0o600))
 		}
 	}
+
 	return err
 }
 
-// HandOver sets the owner of all files in a restored data directory (data). It takes the owner from the subfolder mysql of
-// the old data directory (replaced). If that does not exist and we are root, the owner is the user mysql.
+// HandOver sets the owner of all files in a restored data directory (data). It takes the owner from
+// the subfolder mysql of the old data directory (replaced). If that does not exist and we are root,
+// the owner is the user mysql.
 func HandOver(data, replaced string) error {
 	uid, gid := -1, -1
 	var stat unix.Stat_t
@@ -120,6 +135,7 @@ func HandOver(data, replaced string) error {
 		uid, _ = strconv.Atoi(u.Uid)
 		gid, _ = strconv.Atoi(u.Gid)
 	}
+
 	return filepath.WalkDir(data, func(path string, _ fs.DirEntry, err error) error {
 		return errors.Join(err, os.Lchown(path, uid, gid))
 	})

@@ -26,8 +26,9 @@ type dialect interface {
 	// logReader returns the program that prints binary logs as SQL.
 	logReader(ctx context.Context, arguments ...string) *tool.Cmd
 
-	// planRefill plans a restore that refills the tables in place. It sets l.Fill and l.Close, and returns further clauses for the
-	// RENAME TABLE that takes the live tables away. live and objects are the tables, triggers, routines, views and events to replace.
+	// planRefill plans a restore that refills the tables in place. It sets l.Fill and l.Close, and
+	// returns further clauses for the RENAME TABLE that takes the live tables away. live and
+	// objects are the tables, triggers, routines, views and events to replace.
 	planRefill(ctx context.Context, c *Conn, l *Load, live []Table, objects []object, keys []foreignKey) (renames []string, err error)
 	// run runs a script, and returns the errors of its part after as problem.
 	run(ctx context.Context, c *Conn, s script) (problem string, err error)

@@ -24,20 +24,26 @@ func (mariaDialect) phrases() phrases {
 		loading:   "check_constraint_checks=0, system_versioning_alter_history=KEEP, enforce_storage_engine=NULL",
 		timeLimit: func(d time.Duration) string { return fmt.Sprintf("SET max_statement_time=%.3f", d.Seconds()) },
 
-		sources: "SHOW ALL SLAVES STATUS", replicas: "SHOW SLAVE HOSTS", logStatus: "SHOW MASTER STATUS",
-		position: "SELECT @@gtid_binlog_pos executed_gtid_set, " + status("BINLOG_SNAPSHOT_FILE") + " file, " + status("BINLOG_SNAPSHOT_POSITION") + " position",
+		sources:   "SHOW ALL SLAVES STATUS",
+		replicas:  "SHOW SLAVE HOSTS",
+		logStatus: "SHOW MASTER STATUS",
+		position:  "SELECT @@gtid_binlog_pos executed_gtid_set, " + status("BINLOG_SNAPSHOT_FILE") + " file, " + status("BINLOG_SNAPSHOT_POSITION") + " position",
 		options: `SELECT CONCAT('--loose-', REPLACE(LOWER(variable_name), '_', '-'), '=', global_value) word
 			FROM information_schema.system_variables WHERE variable_name IN (` + replayed + `)
 			UNION SELECT CONCAT('--plugin-load-add=', plugin_library) FROM information_schema.plugins WHERE plugin_status='ACTIVE'
 			AND plugin_library RLIKE '^(provider_|auth_ed25519|auth_parsec|auth_pam|ha_archive|ha_blackhole|type_)' ORDER BY 1`,
 		damagedKeys: "information_schema.innodb_sys_foreign",
 
-		encryptedLogs: "@@encrypt_binlog", connected: status("SLAVES_CONNECTED"), everConnected: status("SLAVE_CONNECTIONS"),
-		fileOf: "CONCAT(CAST(CONVERT(table_schema USING filename) AS BINARY), '/', CAST(CONVERT(table_name USING filename) AS BINARY))",
+		encryptedLogs: "@@encrypt_binlog",
+		connected:     status("SLAVES_CONNECTED"),
+		everConnected: status("SLAVE_CONNECTIONS"),
+		fileOf:        "CONCAT(CAST(CONVERT(table_schema USING filename) AS BINARY), '/', CAST(CONVERT(table_name USING filename) AS BINARY))",
 
 		// Unlike a session variable, SET STATEMENT also reaches the replicas.
-		lenient:   "SET STATEMENT innodb_strict_mode=0, explicit_defaults_for_timestamp=1 FOR ",
-		orReplace: "OR REPLACE ", ifExists: "IF EXISTS ", defaultAction: "RESTRICT",
+		lenient:       "SET STATEMENT innodb_strict_mode=0, explicit_defaults_for_timestamp=1 FOR ",
+		orReplace:     "OR REPLACE ",
+		ifExists:      "IF EXISTS ",
+		defaultAction: "RESTRICT",
 	}
 }
 
@@ -46,6 +52,7 @@ func (mariaDialect) scratch(_ context.Context, data, work string, l Layout) (lau
 	if err != nil {
 		return launch{}, err
 	}
+
 	file := filepath.Join(work, "scratch.cnf")
 	return launch{
 		command: func(ctx context.Context, arguments ...string) *tool.Cmd {
@@ -85,12 +92,16 @@ func (mariaDialect) run(ctx context.Context, c *Conn, s script) (problem string,
 	for _, stage := range s.stages {
 		text += "BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN " + carryOn(stage.undo) + " RESIGNAL; END; " + block(stage.do) + " END; "
 	}
-	if text += carryOn(s.after); len(s.last) > 0 {
+
+	text += carryOn(s.after)
+	if len(s.last) > 0 {
 		text += " IF @problem IS NULL THEN " + block(s.last) + "END IF;"
 	}
+
 	if err := c.exec(ctx, "SET @problem=NULL", text+" END", c.sql.session); err != nil {
 		return "", err
 	}
+
 	r, err := c.row(ctx, "SELECT @problem problem")
 	return r["problem"], err
 }

@@ -25,6 +25,7 @@ func (d mysqlDialect) phrases() phrases {
 	if !d.version.AtLeast(8, 2, 0) {
 		logStatus = "SHOW MASTER STATUS"
 	}
+
 	const connected = "(SELECT COUNT(*) FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%')"
 	return phrases{
 		session: commonSession + ", max_execution_time=0 /*!80030 , show_gipk_in_create_table_and_information_schema=1 */",
@@ -32,14 +33,21 @@ func (d mysqlDialect) phrases() phrases {
 			" /*!80400 , restrict_fk_on_non_standard_key=0 */",
 		timeLimit: func(d time.Duration) string { return fmt.Sprint("SET max_execution_time=", d.Milliseconds()) },
 
-		sources: "SHOW REPLICA STATUS", replicas: "SHOW REPLICAS", logStatus: logStatus, position: logStatus,
+		sources:   "SHOW REPLICA STATUS",
+		replicas:  "SHOW REPLICAS",
+		logStatus: logStatus,
+		position:  logStatus,
 		options: "SHOW GLOBAL VARIABLES WHERE variable_name IN (" + replayed +
 			", 'CTE_MAX_RECURSION_DEPTH', 'NGRAM_TOKEN_SIZE', 'PARTIAL_REVOKES')",
 		damagedKeys: "information_schema.innodb_foreign",
 
-		encryptedLogs: "@@binlog_encryption", connected: connected, everConnected: connected, fileOf: "''",
+		encryptedLogs: "@@binlog_encryption",
+		connected:     connected,
+		everConnected: connected,
+		fileOf:        "''",
 
-		defaultAction: "NO ACTION", rawResults: true,
+		defaultAction: "NO ACTION",
+		rawResults:    true,
 	}
 }
 
@@ -55,9 +63,11 @@ func (mysqlDialect) prepare(_ context.Context, data, increment string) error {
 	if increment == data {
 		return nil
 	}
+
 	if err := os.RemoveAll(data); err != nil {
 		return err
 	}
+
 	return os.Rename(increment, data)
 }
 
@@ -68,24 +78,29 @@ func mysqld(ctx context.Context, arguments ...string) *tool.Cmd {
 // serverVersion matches the version in the output of mysqld --version.
 var serverVersion = lazy.Compile(`\bVer (\S+)`)
 
-// CheckProgram returns an error unless the mysqld in PATH can open a backup of the given server as it is. A later series would
-// upgrade the data, and there is no way back from that. MariaDB's programs report such trouble themselves.
+// CheckProgram returns an error unless the mysqld in PATH can open a backup of the given server as
+// it is. A later series would upgrade the data, and there is no way back from that. MariaDB's
+// programs report such trouble themselves.
 func CheckProgram(ctx context.Context, v flavor.Version) error {
 	if v.Flavor != flavor.MySQL {
 		return nil
 	}
+
 	out, err := mysqld(ctx, "--no-defaults", "--version").Output()
 	if errors.Is(err, exec.ErrNotFound) {
 		return fmt.Errorf("the data is of %s, and mysqld is not in PATH: install MySQL %s", v, v.Series())
 	}
+
 	match := serverVersion.FindSubmatch(out)
 	if match == nil {
 		return fmt.Errorf("mysqld --version printed %.80q (%v): expected a version", out, err)
 	}
+
 	found, err := flavor.Parse(string(match[1]))
 	if err == nil && (found.Flavor != v.Flavor || found.Series() != v.Series()) {
 		return fmt.Errorf("the data is of %s, but the mysqld in PATH is %s: use MySQL %s", v, found, v.Series())
 	}
+
 	return cmp.Or(err, found.CheckMySQL())
 }
 

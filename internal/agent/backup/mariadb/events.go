@@ -21,7 +21,8 @@ const (
 
 var parkedClause = lazy.Compile(` PRESERVE DISABLE ON (SLAVE|REPLICA) `)
 
-// A schedule lists the primary's enabled and disabled events, as `drover mariadb` stores them in the table drover.notes.
+// A schedule lists the primary's enabled and disabled events, as `drover mariadb` stores them in
+// the table drover.notes.
 type schedule struct {
 	Enabled  []string `json:"enabled"`
 	Disabled []string `json:"disabled"`
@@ -52,22 +53,27 @@ func (l *Load) unparkEvents(ctx context.Context, from, live *Conn) error {
 	if !slices.ContainsFunc(l.objects, func(o object) bool { return o.kind == "EVENT" }) {
 		return nil
 	}
+
 	then, err := from.eventStatus(ctx, l.Database)
 	if err != nil {
 		return err
 	}
+
 	now, err := live.eventStatus(ctx, l.Database)
 	if err != nil {
 		return err
 	}
+
 	noted, err := from.schedule(ctx)
 	if err != nil {
 		return err
 	}
+
 	for i, o := range l.objects {
 		if o.kind != "EVENT" || !strings.HasSuffix(then[o.name], eventParked) {
 			continue
 		}
+
 		clause := "ENABLE"
 		switch name := sqlconn.QuoteName(l.Database, o.name); {
 		case slices.Contains(noted.Enabled, name):
@@ -76,8 +82,10 @@ func (l *Load) unparkEvents(ctx context.Context, from, live *Conn) error {
 		case now[o.name] != eventEnabled:
 			l.Guessed = append(l.Guessed, o.name)
 		}
+
 		text := string(o.create.Text)
 		l.objects[i].create.Text = archive.Text(strings.Replace(text, parkedClause.FindString(text), " PRESERVE "+clause+" ", 1))
 	}
+
 	return nil
 }

@@ -21,7 +21,8 @@ func (f Filters) Any() bool { return f.Log.Name() != "" || len(f.Replicate) > 0 
 type LogFilter struct {
 	Do     []string `json:"do,omitempty"`
 	Ignore []string `json:"ignore,omitempty"`
-	// Statements is true unless binlog_format is ROW. The filter then goes by a session's default database, not by the table's.
+	// Statements is true unless binlog_format is ROW. The filter then goes by a session's default
+	// database, not by the table's.
 	Statements bool `json:"statements,omitempty"`
 }
 
@@ -33,6 +34,7 @@ func (f LogFilter) Name() string {
 	case len(f.Ignore) > 0:
 		return "binlog_ignore_db"
 	}
+
 	return ""
 }
 
@@ -57,6 +59,7 @@ func (c *Conn) LogFilter(ctx context.Context) (LogFilter, error) {
 	if err != nil || f.Name() == "" {
 		return LogFilter{}, err
 	}
+
 	r, err = c.row(ctx, "SELECT @@global.binlog_format format")
 	f.Statements = r["format"] != "ROW"
 	return f, err
@@ -67,13 +70,17 @@ func (c *Conn) filters(ctx context.Context) (f Filters, err error) {
 	if f.Log, err = c.LogFilter(ctx); err != nil {
 		return f, fmt.Errorf("read the filter of the binary logs: %w", err)
 	}
+
 	sources, err := c.sources(ctx)
 	if err != nil || len(sources) == 0 {
 		return f, err
 	}
+
 	for _, source := range sources {
 		for name, value := range source {
-			if strings.HasPrefix(name, "replicate_") && (strings.HasSuffix(name, "_db") || strings.HasSuffix(name, "_table")) && value != "" {
+			if strings.HasPrefix(name, "replicate_") &&
+				(strings.HasSuffix(name, "_db") || strings.HasSuffix(name, "_table")) &&
+				value != "" {
 				if f.Replicate == nil {
 					f.Replicate = map[string][]string{}
 				}
@@ -81,6 +88,7 @@ func (c *Conn) filters(ctx context.Context) (f Filters, err error) {
 			}
 		}
 	}
+
 	return f, nil
 }
 
@@ -89,19 +97,23 @@ func (c *Conn) filters(ctx context.Context) (f Filters, err error) {
 func (f Filters) Skips(database, table string) string {
 	rules := f.Replicate
 	for _, rule := range rules["replicate_rewrite_db"] {
-		if from, to, _ := strings.Cut(rule, "->"); strings.TrimSpace(from) == database || strings.TrimSpace(to) == database {
+		from, to, _ := strings.Cut(rule, "->")
+		if strings.TrimSpace(from) == database || strings.TrimSpace(to) == database {
 			return "replicate_rewrite_db"
 		}
 	}
+
 	if do := rules["replicate_do_db"]; !passes(database, do, rules["replicate_ignore_db"]) {
 		if len(do) > 0 {
 			return "replicate_do_db"
 		}
 		return "replicate_ignore_db"
 	}
+
 	// The server tries the rules in this order, and the first that matches decides.
 	for _, name := range []string{"replicate_do_table", "replicate_ignore_table", "replicate_wild_do_table", "replicate_wild_ignore_table"} {
-		wild, ignore := strings.Contains(name, "wild"), strings.Contains(name, "ignore")
+		wild := strings.Contains(name, "wild")
+		ignore := strings.Contains(name, "ignore")
 		for _, rule := range rules[name] {
 			db, tables, _ := strings.Cut(rule, ".")
 			switch {
@@ -113,11 +125,13 @@ func (f Filters) Skips(database, table string) string {
 			}
 		}
 	}
+
 	for _, name := range []string{"replicate_do_table", "replicate_wild_do_table"} {
 		if len(rules[name]) > 0 {
 			return name
 		}
 	}
+
 	return ""
 }
 

@@ -4,6 +4,7 @@ import "testing"
 
 func TestSkips(t *testing.T) {
 	type rules = map[string][]string
+
 	for name, c := range map[string]struct {
 		rules       rules
 		table, want string

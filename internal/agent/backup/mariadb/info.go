@@ -33,10 +33,11 @@ type Info struct {
 	Lag       time.Duration // while Following
 	PrimaryID uint32
 	Differs   bool // drover mariadb verify has found other data here than on the primary
-	// Closed is true for a server of drover mariadb that is read-only and no replica, such as a replaced primary that has yet
-	// to rejoin. Another server may have later commits.
+	// Closed is true for a server of drover mariadb that is read-only and no replica, such as a
+	// replaced primary that has yet to rejoin. Another server may have later commits.
 	Closed bool
-	// Epoch grows with each promotion by drover mariadb, and is at least its Unix time in milliseconds. Other servers have 0.
+	// Epoch grows with each promotion by drover mariadb, and is at least its Unix time in
+	// milliseconds. Other servers have 0.
 	Epoch int64
 }
 
@@ -59,6 +60,7 @@ func (c *Conn) sources(ctx context.Context) ([]sqlconn.Row, error) {
 			r[name] += r[mysql]
 		}
 	}
+
 	return all, err
 }
 
@@ -71,33 +73,48 @@ func (c *Conn) Info(ctx context.Context) (Info, error) {
 	if err != nil {
 		return Info{}, err
 	}
+
 	sources, err := c.sources(ctx)
 	if err != nil {
 		return Info{}, err
 	}
+
 	source := append(sources, nil)[0]
 	i := Info{
-		Version: v["version"], Flavor: c.version.Flavor, ServerID: uint32(v.Int("id")), Data: filepath.Clean(v["data"]), Replicas: int(v.Int("replicas")),
-		Layout:  Layout{v.Int("page"), v["files"], v.Int("spaces"), v.Int("lower")},
-		Replica: source != nil, Following: source["slave_io_running"] == "Yes" && source["slave_sql_running"] == "Yes",
-		Lag: time.Duration(source.Int("seconds_behind_master")) * time.Second, PrimaryID: uint32(source.Int("master_server_id")),
+		Version:   v["version"],
+		Flavor:    c.version.Flavor,
+		ServerID:  uint32(v.Int("id")),
+		Data:      filepath.Clean(v["data"]),
+		Replicas:  int(v.Int("replicas")),
+		Layout:    Layout{v.Int("page"), v["files"], v.Int("spaces"), v.Int("lower")},
+		Replica:   source != nil,
+		Following: source["slave_io_running"] == "Yes" && source["slave_sql_running"] == "Yes",
+		Lag:       time.Duration(source.Int("seconds_behind_master")) * time.Second,
+		PrimaryID: uint32(source.Int("master_server_id")),
 	}
+
 	if v["managed"] == "1" {
 		state, _ := c.row(ctx, "SELECT epoch FROM drover.state") // a clone may be replacing the table
-		i.Closed, i.Epoch = !i.Replica && v["closed"] == "1", state.Int("epoch")
+		i.Closed = !i.Replica && v["closed"] == "1"
+		i.Epoch = state.Int("epoch")
 		listed, _ := c.row(ctx, `SELECT 1 FROM drover.notes WHERE name='verified'
 			AND JSON_CONTAINS(JSON_EXTRACT(CONVERT(value USING utf8mb4), '$.differing.*.id'), CONCAT(@@server_id))`) // the table may not exist
 		i.Differs = i.Replica && listed != nil
 	}
+
 	if v["logs"] == "1" && (!i.Replica || v["updates"] == "1") {
-		i.Logs, i.LogIndex = filepath.Dir(from(i.Data, v["base"])), from(i.Data, v["list"])
+		i.Logs = filepath.Dir(from(i.Data, v["base"]))
+		i.LogIndex = from(i.Data, v["list"])
 	}
+
 	if i.Filters, err = c.filters(ctx); err != nil {
 		return Info{}, err
 	}
+
 	first, _, _ := strings.Cut(v["files"], ":")
 	i.System = from(from(i.Data, v["home"]), first)
 	i.Timeline, err = Timeline(i.System, i.ServerID)
+
 	return i, err
 }
 

@@ -27,6 +27,7 @@ func (c *Conn) foreignKeys(ctx context.Context) (all []foreignKey, err error) {
 		FROM information_schema.key_column_usage k JOIN information_schema.referential_constraints r
 		ON BINARY r.constraint_schema=k.table_schema AND BINARY r.table_name=k.table_name AND r.constraint_name=k.constraint_name
 		WHERE k.referenced_table_name IS NOT NULL GROUP BY 1, BINARY k.table_schema, BINARY k.table_name`)
+
 	for _, r := range rows {
 		rest := "(" + r["theirs"] + ")"
 		for _, action := range []string{"delete", "update"} {
@@ -34,13 +35,16 @@ func (c *Conn) foreignKeys(ctx context.Context) (all []foreignKey, err error) {
 				rest += " ON " + action + " " + rule
 			}
 		}
+
 		indexes, err := c.rows(ctx, "SELECT index_name, column_name FROM information_schema.statistics WHERE seq_in_index=1 AND non_unique AND table_schema="+
 			sqlconn.QuoteString(r["db"])+" AND table_name="+sqlconn.QuoteString(r["child"]))
 		if err != nil {
 			return nil, err
 		}
+
 		all = append(all, foreignKey{r["name"], Table{Database: r["db"], Name: r["child"]}, Table{Database: r["parent_db"], Name: r["parent"]}, r["own"], rest, indexes, c.sql.ifExists})
 	}
+
 	return all, err
 }
 
@@ -51,6 +55,7 @@ func (c *Conn) dropKeys(ctx context.Context, database string) error {
 	if err != nil {
 		return err
 	}
+
 	for _, k := range keys {
 		if k.child.Database == database {
 			if err := c.exec(ctx, string(k.drop().Text)); err != nil {
@@ -58,26 +63,32 @@ func (c *Conn) dropKeys(ctx context.Context, database string) error {
 			}
 		}
 	}
+
 	return nil
 }
 
-// keepIndexes returns statements that rename each index of the foreign key to the name that it already has. The server then no
-// longer treats the index as automatically generated, and keeps it when the foreign key is added again.
+// keepIndexes returns statements that rename each index of the foreign key to the name that it
+// already has. The server then no longer treats the index as automatically generated, and keeps it
+// when the foreign key is added again.
 func (k foreignKey) keepIndexes() (all []statement) {
 	for _, r := range k.indexes {
 		if strings.HasPrefix(k.columns, sqlconn.QuoteName(r["column_name"])) {
-			all = append(all, plain("ALTER TABLE %s%s RENAME INDEX %s TO %[3]s", k.ifExists, k.child.quoted(), sqlconn.QuoteName(r["index_name"])))
+			all = append(all, plain("ALTER TABLE %s%s RENAME INDEX %s TO %[3]s",
+				k.ifExists, k.child.quoted(), sqlconn.QuoteName(r["index_name"])))
 		}
 	}
+
 	return all
 }
 
 func (k foreignKey) drop() statement {
-	return plain("ALTER TABLE %s%s DROP FOREIGN KEY %s%s", k.ifExists, k.child.quoted(), k.ifExists, sqlconn.QuoteName(k.name))
+	return plain("ALTER TABLE %s%s DROP FOREIGN KEY %s%s",
+		k.ifExists, k.child.quoted(), k.ifExists, sqlconn.QuoteName(k.name))
 }
 
 func (k foreignKey) add() statement {
-	return plain("ALTER TABLE %s%s ADD CONSTRAINT %s FOREIGN KEY (%s) REFERENCES %s %s", k.ifExists, k.child.quoted(), sqlconn.QuoteName(k.name), k.columns, k.parent.quoted(), k.rest)
+	return plain("ALTER TABLE %s%s ADD CONSTRAINT %s FOREIGN KEY (%s) REFERENCES %s %s",
+		k.ifExists, k.child.quoted(), sqlconn.QuoteName(k.name), k.columns, k.parent.quoted(), k.rest)
 }
 
 // relink returns the statements that repair the foreign keys between renamed tables and other tables. A key follows its
@@ -92,9 +103,11 @@ func (l *Load) relink(keys []foreignKey) (all []statement) {
 			all = slices.Concat(all, k.keepIndexes(), []statement{k.drop(), k.add()})
 		case l.Route == Refilled: // its tables are created in place
 		case k.child.Database == l.New && k.parent.Database == l.New && l.Table != "" && k.parent.Name != l.Table:
-			k.child.Database, k.parent.Database = l.Database, l.Database
+			k.child.Database = l.Database
+			k.parent.Database = l.Database
 			all = append(all, k.drop(), k.add())
 		}
 	}
+
 	return all
 }

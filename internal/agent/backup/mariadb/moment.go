@@ -12,7 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// A Moment describes the server at the instant that a backup captures: the time, the binary log position and the tables.
+// A Moment describes the server at the instant that a backup captures: the time, the binary log
+// position and the tables.
 type Moment struct {
 	Time   time.Time
 	Log    string // the binary log that was open; "" without one
@@ -42,27 +43,38 @@ const lockBudget = time.Second
 // freeze runs while commits are blocked. It opens the snapshot in which Moment.note later checksums the
 // InnoDB tables. Other engines have no snapshots, so freeze checksums their tables at once.
 func (m *Moment) freeze(ctx context.Context, c *Conn, data string, excluded []string) error {
-	m.Time, m.definitions = time.Now(), map[string]definition{}
+	m.Time = time.Now()
+	m.definitions = map[string]definition{}
+
 	err := c.exec(ctx, "SET lock_wait_timeout=0", "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ",
 		"START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY", "SAVEPOINT moment")
 	if err != nil {
 		return err
 	}
+
 	at, err := c.row(ctx, c.sql.position)
 	if err != nil {
 		return err
 	}
-	m.Log, m.Offset, m.GTID = at["file"], at.Int("position"), at["executed_gtid_set"]
+
+	m.Log = at["file"]
+	m.Offset = at.Int("position")
+	m.GTID = at["executed_gtid_set"]
+
 	if m.Tables, err = c.storedTables(ctx); err != nil {
 		return err
 	}
+
 	end := time.Now().Add(lockBudget)
 	for i := range m.Tables {
 		t := &m.Tables[i]
 		m.definitions[t.file] = definitionOf(data, *t)
+
 		switch {
 		case slices.Contains(excluded, t.file):
-			t.Damaged, t.Excluded, t.Unnoted = true, true, "it has a corrupt page"
+			t.Damaged = true
+			t.Excluded = true
+			t.Unnoted = "it has a corrupt page"
 		case t.Type == "SEQUENCE":
 			t.Unnoted = "a sequence has no snapshot"
 		case t.Engine != "InnoDB" && t.Engine != "":
@@ -71,6 +83,7 @@ func (m *Moment) freeze(ctx context.Context, c *Conn, data string, excluded []st
 			}
 		}
 	}
+
 	return c.exec(ctx, c.sql.session)
 }
 
@@ -84,9 +97,11 @@ func (m *Moment) noteLocked(ctx context.Context, c *Conn, t *Table, left time.Du
 			return err
 		}
 	}
+
 	if t.Sum == "" && !t.Damaged {
 		t.Unnoted = t.Engine + " has no snapshots, and reading it would have blocked the site"
 	}
+
 	return nil
 }
 
@@ -102,27 +117,34 @@ func (m *Moment) note(ctx context.Context, c *Conn, data string, count tool.Coun
 				t.altered()
 			}
 		}
+
 		count(1)
 	}
+
 	// The server names no engine for a table that it can't open: a damaged one, or one that was being replaced.
 	m.Tables = slices.DeleteFunc(m.Tables, func(t Table) bool { return t.Engine == "" && !t.Damaged })
 	return c.exec(ctx, "ROLLBACK")
 }
 
 func (t *Table) altered() {
-	t.Rows, t.Sum, t.Damaged, t.Unnoted = 0, "", false, "it was altered, renamed or dropped during the backup"
+	t.Rows = 0
+	t.Sum = ""
+	t.Damaged = false
+	t.Unnoted = "it was altered, renamed or dropped during the backup"
 }
 
 func noteTable(ctx context.Context, c *Conn, t *Table) error {
 	noted, err := c.measure(ctx, *t)
 	switch {
 	case sqlconn.IsServerError(err):
-		t.Unnoted, t.Damaged = err.Error(), damaged(err)
+		t.Unnoted = err.Error()
+		t.Damaged = damaged(err)
 	case err != nil:
 		return err
 	default:
 		*t = noted
 	}
+
 	// This releases the table, so an ALTER does not wait for all the others.
 	return c.exec(ctx, c.sql.timeLimit(0), "ROLLBACK TO SAVEPOINT moment")
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// clone has the server copy its InnoDB data, and moves the copy to the new folder to. The server can't write to our private
-// folders, so it gets one of its own for that time.
+// clone has the server copy its InnoDB data, and moves the copy to the new folder to. The server
+// can't write to our private folders, so it gets one of its own for that time.
 func (j Job) clone(ctx context.Context, c *Conn, to string) error {
 	// The server goes on with the clone of a killed backup, and holds the lock until then.
 	r, err := c.row(ctx, `SELECT GET_LOCK('drover_clone', 600) got, @@secure_file_priv folder,
@@ -29,30 +29,38 @@ func (j Job) clone(ctx context.Context, c *Conn, to string) error {
 	case r["got"] != "1":
 		return errors.New("another backup is cloning this MySQL: wait until it ends")
 	}
+
 	parent := j.CloneFolder
 	if parent == "" {
-		if parent = r["folder"]; !filepath.IsAbs(parent) || within(parent, j.Data) {
+		parent = r["folder"]
+		if !filepath.IsAbs(parent) || within(parent, j.Data) {
 			parent = filepath.Dir(j.Data)
 		}
 	}
+
 	sum := sha256.Sum256([]byte(j.Data))
 	holder := filepath.Join(parent, fmt.Sprintf("drover-clone-%x", sum[:4]))
 	defer func() { _ = os.RemoveAll(holder) }() // the next backup tries again
+
 	if err := lend(holder, j.Data); err != nil {
 		return fmt.Errorf("%w: name a folder that MySQL may write to as clone_folder", err)
 	}
+
 	copied := filepath.Join(holder, rand.Text()) // an account with the privilege FILE can't guess the path
 	if err := c.exec(ctx, "CLONE LOCAL DATA DIRECTORY="+sqlconn.QuoteString(copied)); sqlconn.IsServerError(err) {
 		return fmt.Errorf("clone into %s (see clone_folder): %w", parent, err)
 	} else if err != nil {
 		return err
 	}
-	if err = os.Rename(copied, to); errors.Is(err, unix.EXDEV) {
+
+	err = os.Rename(copied, to)
+	if errors.Is(err, unix.EXDEV) {
 		err = os.CopyFS(to, os.DirFS(copied))
 	}
 	if err != nil {
 		return err
 	}
+
 	return errors.Join(checkNoLinks(to), os.RemoveAll(holder), c.exec(ctx, "DO RELEASE_LOCK('drover_clone')"))
 }
 
@@ -67,9 +75,11 @@ func lend(folder, data string) error {
 	if err := unix.Stat(filepath.Join(data, "mysql.ibd"), &stat); err != nil {
 		return fmt.Errorf("find the owner of %s: %w", data, err)
 	}
+
 	if err := errors.Join(os.RemoveAll(folder), os.Mkdir(folder, 0o700)); err != nil {
 		return err
 	}
+
 	return os.Lchown(folder, int(stat.Uid), -1)
 }
 
@@ -90,18 +100,22 @@ func copyUncloned(data, to string) error {
 		if err != nil {
 			return err
 		}
+
 		for _, name := range names {
 			if filepath.Dir(name) == "mysql" { // the general log and the slow log
 				continue
 			}
+
 			if err := os.MkdirAll(filepath.Join(to, filepath.Dir(name)), 0o700); err != nil {
 				return err
 			}
+
 			if err := copyFile(filepath.Join(data, name), filepath.Join(to, name), false); err != nil {
 				return err
 			}
 		}
 	}
+
 	return nil
 }
 

@@ -14,23 +14,28 @@ import (
 	"strings"
 )
 
-// dropDamaged removes from a clone each table's file that has a corrupt page, and returns the tables as in DamageError.File. A clone
-// checks no page, and MySQL crashes when it reads a corrupt one: the checksums would take the live server down.
+// dropDamaged removes from a clone each table's file that has a corrupt page, and returns the
+// tables as in DamageError.File. A clone checks no page, and MySQL crashes when it reads a corrupt
+// one: the checksums would take the live server down.
 func dropDamaged(ctx context.Context, clone, live string, pageSize int64) (tables []string, err error) {
 	files, err := fs.Glob(os.DirFS(clone), "*/*.ibd")
 	for _, name := range files {
 		if strings.HasPrefix(filepath.Base(name), "fts_") { // a part of a full-text index, which no checksum reads
 			continue
 		}
+
 		bad, err := hasCorruptPage(filepath.Join(clone, name), filepath.Join(live, name), pageSize)
 		if bad {
 			table, _, _ := strings.Cut(strings.TrimSuffix(name, ".ibd"), "#")
-			tables, err = append(tables, table), os.Remove(filepath.Join(clone, name))
+			tables = append(tables, table)
+			err = os.Remove(filepath.Join(clone, name))
 		}
+
 		if err = errors.Join(err, context.Cause(ctx)); err != nil {
 			return nil, err
 		}
 	}
+
 	return tables, err
 }
 
@@ -41,13 +46,16 @@ func hasCorruptPage(copied, live string, pageSize int64) (bool, error) {
 		return false, err
 	}
 	defer f.Close()
-	in, page := bufio.NewReaderSize(f, 1<<20), make([]byte, pageSize)
+
+	in := bufio.NewReaderSize(f, 1<<20)
+	page := make([]byte, pageSize)
 	for offset := int64(0); ; offset += pageSize {
 		if _, err := io.ReadFull(in, page); errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 			return false, nil
 		} else if err != nil {
 			return false, err
 		}
+
 		if offset == 0 && big.Uint32(page[spaceFlags:])&zipSizeMask != 0 { // ROW_FORMAT=COMPRESSED has smaller pages, and another checksum
 			return false, nil
 		}
@@ -63,6 +71,7 @@ func fileHas(path string, offset int64, want []byte) bool {
 		return false
 	}
 	defer f.Close()
+
 	got := make([]byte, len(want))
 	_, err = f.ReadAt(got, offset)
 	return err == nil && bytes.Equal(got, want)
@@ -84,17 +93,21 @@ var (
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
 )
 
-// corrupt reports whether a page is certainly corrupt. It can't judge one that is compressed, encrypted, or has the checksum of
-// MySQL 5.6, whose two copies differ.
+// corrupt reports whether a page is certainly corrupt. It can't judge one that is compressed,
+// encrypted, or has the checksum of MySQL 5.6, whose two copies differ.
 func corrupt(page []byte) bool {
 	const compressed, encryptedRTree = 14, 17 // the types between them are encrypted too
 	if kind := big.Uint16(page[pageType:]); kind >= compressed && kind <= encryptedRTree {
 		return false
 	}
-	trailer, sum := page[len(page)-8:], big.Uint32(page)
+
+	trailer := page[len(page)-8:]
+	sum := big.Uint32(page)
+
 	if big.Uint32(page[pageLSNLow:]) != big.Uint32(trailer[4:]) {
 		return true
 	}
+
 	return sum != 0 && sum != noChecksum && sum == big.Uint32(trailer) &&
 		sum != crc32.Checksum(page[4:pageFlushLSN], castagnoli)^crc32.Checksum(page[pageData:len(page)-8], castagnoli)
 }

@@ -9,11 +9,12 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// planRefill leaves the tables' names unused until it holds their locks. MySQL can't create a table under LOCK TABLES, so each is
-// created under another name, locked and renamed, all without logging. The replicas get a CREATE TABLE IF NOT EXISTS.
+// planRefill leaves the tables' names unused until it holds their locks. MySQL can't create a table
+// under LOCK TABLES, so each is created under another name, locked and renamed, all without
+// logging. The replicas get a CREATE TABLE IF NOT EXISTS.
 //
-// It never locks InnoDB's tables together with others. MySQL would log each INSERT as two transactions with one GTID, and a
-// replica would skip the second, with the rows in it.
+// It never locks InnoDB's tables together with others. MySQL would log each INSERT as two
+// transactions with one GTID, and a replica would skip the second, with the rows in it.
 func (mysqlDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Table, objects []object, keys []foreignKey) ([]string, error) {
 	var others, innoDB round
 	var merges []statement
@@ -22,22 +23,29 @@ func (mysqlDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Tab
 		if t.Engine != "InnoDB" {
 			r = &others
 		}
+
 		if strings.EqualFold(t.Engine, "MRG_MyISAM") { // it has no rows, and can't be locked before its parts are there
 			merges = append(merges, exact("CREATE "+l.creates[i]))
 		} else if err := r.add(ctx, c, l, i); err != nil {
 			return nil, err
 		}
-		l.Names, l.Close = append(l.Names, t.Name), append(l.Close, plain("DROP TABLE IF EXISTS %s", sqlconn.QuoteName(t.Name)))
+
+		l.Names = append(l.Names, t.Name)
+		l.Close = append(l.Close, plain("DROP TABLE IF EXISTS %s", sqlconn.QuoteName(t.Name)))
 	}
+
 	for _, k := range keys { // the rename links the tables that refer to the new name
-		if lock := k.child.quoted() + " WRITE"; l.covers(k.parent) && !l.covers(k.child) && !slices.Contains(innoDB.locks, lock) {
+		lock := k.child.quoted() + " WRITE"
+		if l.covers(k.parent) && !l.covers(k.child) && !slices.Contains(innoDB.locks, lock) {
 			innoDB.locks = append(innoDB.locks, lock)
 		}
 	}
+
 	l.Fill = slices.Concat(l.beginFill(live, objects), l.Close, merges, others.statements(), innoDB.statements())
 	if len(innoDB.names) > 0 {
 		l.released = others.names
 	}
+
 	return nil, nil
 }
 
@@ -50,18 +58,27 @@ type round struct {
 // add adds the table l.Tables[i].
 func (r *round) add(ctx context.Context, c *Conn, l *Load, i int) error {
 	t := l.Tables[i]
-	staged, empty := Table{Database: l.New, Name: t.Name, Type: t.Type}, sqlconn.QuoteName(fmt.Sprint(waiting, i))
+	staged := Table{Database: l.New, Name: t.Name, Type: t.Type}
+	empty := sqlconn.QuoteName(fmt.Sprint(waiting, i))
+
 	columns, source, err := c.columns(ctx, staged)
 	if err != nil {
 		return err
 	}
+
 	body := strings.TrimPrefix(l.creates[i], "TABLE "+sqlconn.QuoteName(t.Name))
-	r.names, r.locks, r.renames = append(r.names, t.Name), append(r.locks, empty+" WRITE"), append(r.renames, empty+" TO "+sqlconn.QuoteName(t.Name))
+	r.names = append(r.names, t.Name)
+	r.locks = append(r.locks, empty+" WRITE")
+	r.renames = append(r.renames, empty+" TO "+sqlconn.QuoteName(t.Name))
 	r.empties = append(r.empties, plain("DROP TABLE IF EXISTS %s", empty), exact("CREATE TABLE "+empty+body))
 	r.creates = append(r.creates, exact("CREATE TABLE IF NOT EXISTS "+sqlconn.QuoteName(t.Name)+body))
-	if insert, names := insertInto(t, columns); t.stored() {
-		r.locks, r.inserts = append(r.locks, staged.quoted()+" READ"), append(r.inserts, exact(insert+"SELECT "+names+" FROM "+source))
+
+	insert, names := insertInto(t, columns)
+	if t.stored() {
+		r.locks = append(r.locks, staged.quoted()+" READ")
+		r.inserts = append(r.inserts, exact(insert+"SELECT "+names+" FROM "+source))
 	}
+
 	return nil
 }
 

@@ -18,11 +18,14 @@ func TestCorruptPages(t *testing.T) {
 		"an encrypted one": {func(p []byte) { p[pageType+1] = 15; p[len(p)-1]++ }, false},
 	} {
 		page := make([]byte, 16384)
-		page[pageLSNLow+3], page[len(page)-1] = 7, 7
+		page[pageLSNLow+3] = 7
+		page[len(page)-1] = 7
+
 		sum := crc32.Checksum(page[4:26], castagnoli) ^ crc32.Checksum(page[38:len(page)-8], castagnoli)
 		big.PutUint32(page, sum)
 		big.PutUint32(page[len(page)-8:], sum)
-		if row.change(page); corrupt(page) != row.want {
+		row.change(page)
+		if corrupt(page) != row.want {
 			t.Errorf("%s: want corrupt to be %t", name, row.want)
 		}
 	}

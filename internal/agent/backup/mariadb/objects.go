@@ -10,8 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// A statement is SQL text with the session settings to run it in. For a trigger, routine, view or event, those are the SQL
-// mode, collation and time zone that it was created in.
+// A statement is SQL text with the session settings to run it in. For a trigger, routine, view or
+// event, those are the SQL mode, collation and time zone that it was created in.
 type statement struct {
 	Settings string       `json:"settings,omitempty"` // for SET
 	Text     archive.Text `json:"text"`
@@ -57,15 +57,18 @@ func (c *Conn) objects(ctx context.Context, database, table string) (all []objec
 			"SELECT 'EVENT' kind, event_name name FROM information_schema.events WHERE BINARY event_schema=" + db,
 		}
 	}
+
 	// From another database, SHOW CREATE VIEW names each table with its database.
 	if err := c.exec(ctx, "USE information_schema"); err != nil {
 		return nil, err
 	}
+
 	for _, query := range queries {
 		rows, err := c.rows(ctx, query)
 		if err != nil {
 			return nil, err
 		}
+
 		for _, r := range rows {
 			o, err := c.object(ctx, database, r["kind"], r["name"])
 			if err != nil {
@@ -75,19 +78,23 @@ func (c *Conn) objects(ctx context.Context, database, table string) (all []objec
 			all = append(all, o)
 		}
 	}
+
 	if err := c.localViews(ctx, database, all); err != nil {
 		return nil, err
 	}
+
 	return viewsInOrder(database, all), nil
 }
 
-// localViews rereads the views among the given objects with their database as the current one, so that the server omits the
-// database's name from their definitions where it can. A replica may have another name for the database.
+// localViews rereads the views among the given objects with their database as the current one, so
+// that the server omits the database's name from their definitions where it can. A replica may have
+// another name for the database.
 func (c *Conn) localViews(ctx context.Context, database string, all []object) error {
 	for i, o := range all {
 		if o.kind != "VIEW" {
 			continue
 		}
+
 		err := c.exec(ctx, "USE "+sqlconn.QuoteName(database))
 		if err == nil {
 			all[i], err = c.object(ctx, database, o.kind, o.name)
@@ -95,8 +102,10 @@ func (c *Conn) localViews(ctx context.Context, database string, all []object) er
 		if err != nil {
 			return err
 		}
+
 		all[i].reads = string(o.create.Text)
 	}
+
 	return nil
 }
 
@@ -107,11 +116,13 @@ func (c *Conn) object(ctx context.Context, database, kind, name string) (object,
 			", action_timing, event_manipulation, CONCAT('ON `', REPLACE(event_object_table, '`', '``'), '` FOR EACH ROW'), action_statement) "+
 			"`create trigger` FROM information_schema.triggers WHERE trigger_schema="+sqlconn.QuoteString(database)+" AND trigger_name="+sqlconn.QuoteString(name))
 	}
+
 	text := r["create "+strings.ToLower(kind)] + r["sql original statement"]
 	settings := "sql_mode=" + sqlconn.QuoteString(r["sql_mode"]) + ", collation_connection=" + sqlconn.QuoteString(r["collation_connection"])
 	if zone := r["time_zone"]; zone != "" {
 		settings += ", time_zone=" + sqlconn.QuoteString(zone)
 	}
+
 	return object{kind: kind, name: name, create: statement{settings, archive.Text(text)}}, err
 }
 
@@ -123,16 +134,23 @@ func viewsInOrder(database string, all []object) (sorted []object) {
 		if placed[o] {
 			return
 		}
+
 		placed[o] = true
+
 		for _, other := range all {
-			if o.kind == "VIEW" && other.kind == "VIEW" && strings.Contains(o.reads, sqlconn.QuoteName(database, other.name)) {
+			if o.kind == "VIEW" &&
+				other.kind == "VIEW" &&
+				strings.Contains(o.reads, sqlconn.QuoteName(database, other.name)) {
 				place(other)
 			}
 		}
+
 		sorted = append(sorted, o)
 	}
+
 	for _, o := range all {
 		place(o)
 	}
+
 	return sorted
 }

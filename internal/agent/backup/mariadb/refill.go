@@ -12,9 +12,10 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// The two names of a marker table in the staging database, for a restore that refills the live tables instead of renaming
-// new ones into place. The RENAME TABLE that moves the old tables away also renames the marker from the first name to the
-// second, so Recover can see how far the restore got.
+// The two names of a marker table in the staging database, for a restore that refills the live
+// tables instead of renaming new ones into place. The RENAME TABLE that moves the old tables away
+// also renames the marker from the first name to the second, so Recover can see how far the restore
+// got.
 const (
 	waiting = "drover_waiting"
 	filling = "drover_filling" // dropped once the tables are full
@@ -25,11 +26,12 @@ const placeholderColumn = "drover_is_restoring_this_table"
 // placeholder returns the statement that creates a dummy table. The table reserves the name, and the site's statements
 // fail on it.
 func (c *Conn) placeholder(name string) statement {
-	return plain("CREATE %sTABLE %s (%s INT, CHECK (FALSE)) ENGINE=%s", c.sql.orReplace, name, placeholderColumn, cmp.Or(c.spareEngine, "MyISAM"))
+	return plain("CREATE %sTABLE %s (%s INT, CHECK (FALSE)) ENGINE=%s",
+		c.sql.orReplace, name, placeholderColumn, cmp.Or(c.spareEngine, "MyISAM"))
 }
 
-// chooseEngine finds another engine for placeholders if MySQL has MyISAM disabled. InnoDB comes last, because it refuses a table
-// that does not fit the foreign keys of others.
+// chooseEngine finds another engine for placeholders if MySQL has MyISAM disabled. InnoDB comes
+// last, because it refuses a table that does not fit the foreign keys of others.
 func (c *Conn) chooseEngine(ctx context.Context) error {
 	r, err := c.row(ctx, "SHOW GLOBAL VARIABLES LIKE 'disabled_storage_engines'")
 	for _, c.spareEngine = range []string{"MYISAM", "MEMORY", "INNODB"} {
@@ -37,6 +39,7 @@ func (c *Conn) chooseEngine(ctx context.Context) error {
 			break
 		}
 	}
+
 	return err
 }
 
@@ -45,53 +48,74 @@ func (mariaDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Tab
 	var locks []string
 	var creates, inserts, late []statement
 	for i, t := range l.Tables {
-		staged, stand := Table{Database: l.New, Name: t.Name, Type: t.Type}, sqlconn.QuoteName(l.New, fmt.Sprint(waiting, i))
+		staged := Table{Database: l.New, Name: t.Name, Type: t.Type}
+		stand := sqlconn.QuoteName(l.New, fmt.Sprint(waiting, i))
+
 		columns, source, err := c.columns(ctx, staged)
 		if err != nil {
 			return nil, err
 		}
+
 		if err := c.exec(ctx, string(c.placeholder(stand).Text)); err != nil {
 			return nil, err
 		}
-		renames, locks = append(renames, stand+" TO "+t.quoted()), append(locks, t.quoted()+" WRITE")
-		l.Names, l.Close = append(l.Names, t.Name), append(l.Close, c.placeholder(sqlconn.QuoteName(t.Name)))
+
+		renames = append(renames, stand+" TO "+t.quoted())
+		locks = append(locks, t.quoted()+" WRITE")
+		l.Names = append(l.Names, t.Name)
+		l.Close = append(l.Close, c.placeholder(sqlconn.QuoteName(t.Name)))
+
 		create, own := withoutOwnKeys(t, l.creates[i])
-		creates, late = append(creates, exact(c.sql.lenient+"CREATE OR REPLACE "+create)), append(late, own...)
-		if insert, names := insertInto(t, columns); t.stored() {
-			locks, inserts = append(locks, staged.quoted()+" READ"), append(inserts, exact(insert+"SELECT "+names+" FROM "+source))
+		creates = append(creates, exact(c.sql.lenient+"CREATE OR REPLACE "+create))
+		late = append(late, own...)
+
+		insert, names := insertInto(t, columns)
+		if t.stored() {
+			locks = append(locks, staged.quoted()+" READ")
+			inserts = append(inserts, exact(insert+"SELECT "+names+" FROM "+source))
 		}
 	}
+
 	for _, k := range keys { // an INSERT opens the tables that refer to its own
-		if lock := k.child.quoted() + " READ"; l.covers(k.parent) && !l.covers(k.child) && !slices.Contains(locks, lock) {
+		lock := k.child.quoted() + " READ"
+		if l.covers(k.parent) && !l.covers(k.child) && !slices.Contains(locks, lock) {
 			locks = append(locks, lock)
 		}
 	}
-	if l.Fill = l.beginFill(live, objects); len(locks) > 0 {
+
+	l.Fill = l.beginFill(live, objects)
+	if len(locks) > 0 {
 		// The replicas get placeholders first, or an old table's foreign keys could clash with a new one's.
 		l.Fill = slices.Concat(l.Fill, []statement{plain("LOCK TABLES %s", strings.Join(locks, ", "))}, l.Close, creates, inserts, late)
 	}
+
 	return renames, nil
 }
 
-// beginFill returns the first statements of a refill. They have the replicas drop the objects, and the tables that are not in l.Names.
+// beginFill returns the first statements of a refill. They have the replicas drop the objects, and
+// the tables that are not in l.Names.
 func (l *Load) beginFill(live []Table, objects []object) []statement {
 	all := []statement{logging(true), plain("SET lock_wait_timeout=3600")}
 	if l.Replaced { // so that dropping it later does not stop a replica
 		all = append(all, plain("CREATE DATABASE IF NOT EXISTS %s", sqlconn.QuoteName(l.Old)))
 	}
+
 	for _, o := range objects {
 		all = append(all, o.drop())
 	}
+
 	for _, t := range live {
 		if !slices.Contains(l.Names, t.Name) {
 			all = append(all, plain("DROP TABLE IF EXISTS %s", sqlconn.QuoteName(t.Name)))
 		}
 	}
+
 	return all
 }
 
-// withoutOwnKeys removes a table's self-referencing foreign keys from its definition (create), and returns statements that
-// add them back. With such a key an INSERT opens the table twice, but LOCK TABLES has locked it only once.
+// withoutOwnKeys removes a table's self-referencing foreign keys from its definition (create), and
+// returns statements that add them back. With such a key an INSERT opens the table twice, but LOCK
+// TABLES has locked it only once.
 func withoutOwnKeys(t Table, create string) (rest string, add []statement) {
 	key := regexp.MustCompile(",\n  (CONSTRAINT `.*` FOREIGN KEY \\(.*\\) REFERENCES " + regexp.QuoteMeta(sqlconn.QuoteName(t.Name)) + " \\(.*\\)[A-Z ]*)")
 	for _, match := range key.FindAllStringSubmatch(create, -1) {
@@ -100,8 +124,9 @@ func withoutOwnKeys(t Table, create string) (rest string, add []statement) {
 	return key.ReplaceAllString(create, ""), add
 }
 
-// filled returns the statements to run after a restore has refilled the live tables. They create the triggers before the
-// tables are unlocked, so no write misses the triggers. Routines, views and events can only be created after the unlock.
+// filled returns the statements to run after a restore has refilled the live tables. They create
+// the triggers before the tables are unlocked, so no write misses the triggers. Routines, views and
+// events can only be created after the unlock.
 func (l *Load) filled() []statement {
 	var locked, unlocked []statement
 	for _, o := range l.objects {
@@ -111,6 +136,7 @@ func (l *Load) filled() []statement {
 			unlocked = append(unlocked, o.drop(), o.create)
 		}
 	}
+
 	return slices.Concat([]statement{logging(true)}, locked, []statement{
 		plain("UNLOCK TABLES"), logging(false), plain("DROP TABLE IF EXISTS %s", sqlconn.QuoteName(l.New, filling)), logging(true),
 	}, l.defaults, unlocked)
@@ -136,23 +162,29 @@ func (l *Load) reclose(ctx context.Context, c *Conn) error {
 		if err != nil {
 			return err
 		}
+
 		if len(columns) > 0 && columns[0].name != sqlconn.QuoteName(placeholderColumn) {
 			triggers, err := c.objects(ctx, l.Database, name)
 			if err != nil {
 				return err
 			}
+
 			for _, o := range triggers {
 				steps = append(steps, o.drop())
 			}
+
 			steps = append(steps, logging(true), plain("CREATE DATABASE IF NOT EXISTS %s", sqlconn.QuoteName(aside)), logging(false),
 				plain("RENAME TABLE %s TO %s", t.quoted(), sqlconn.QuoteName(aside, name)))
 		}
 	}
+
 	if err := c.exec(ctx, "USE "+sqlconn.QuoteName(l.Database)); err != nil {
 		return err
 	}
+
 	if _, err := c.dialect.run(ctx, c, script{stages: []stage{{do: slices.Concat(steps, []statement{logging(false)}, l.Close)}}}); err != nil {
 		return err
 	}
+
 	return c.dropKeys(ctx, aside)
 }

@@ -22,6 +22,7 @@ func relay(ctx context.Context, listen string, server sqlconn.Login, locked func
 	if err != nil {
 		return nil, err
 	}
+
 	ctx, cancel := context.WithCancel(ctx)
 	var group sync.WaitGroup
 	group.Go(func() {
@@ -33,6 +34,7 @@ func relay(ctx context.Context, listen string, server sqlconn.Login, locked func
 			group.Go(func() { relayOne(ctx, client, server, locked) })
 		}
 	})
+
 	return func() {
 		l.Close()
 		cancel()
@@ -43,12 +45,14 @@ func relay(ctx context.Context, listen string, server sqlconn.Login, locked func
 // relayOne proxies one connection. It reports no errors: mariadb-backup does, when its connection closes.
 func relayOne(ctx context.Context, client net.Conn, to sqlconn.Login, locked func()) {
 	defer client.Close()
+
 	server, err := net.Dial(to.Network, to.Address)
 	if err != nil {
 		return
 	}
 	defer server.Close()
 	defer context.AfterFunc(ctx, func() { server.Close() })()
+
 	go func() {
 		if greeting, err := readPacket(server); err == nil {
 			hideTLS(greeting[4:])
@@ -56,6 +60,7 @@ func relayOne(ctx context.Context, client net.Conn, to sqlconn.Login, locked fun
 		}
 		client.Close()
 	}()
+
 	for {
 		packet, err := readPacket(client)
 		if err != nil {
@@ -64,6 +69,7 @@ func relayOne(ctx context.Context, client net.Conn, to sqlconn.Login, locked fun
 		if string(packet[4:]) == unlock {
 			locked()
 		}
+
 		if _, err := server.Write(packet); err != nil {
 			return
 		}
@@ -76,13 +82,15 @@ func readPacket(r io.Reader) ([]byte, error) {
 	if _, err := io.ReadFull(r, packet); err != nil {
 		return nil, err
 	}
+
 	packet = append(packet, make([]byte, int(packet[0])|int(packet[1])<<8|int(packet[2])<<16)...)
 	_, err := io.ReadFull(r, packet[4:])
 	return packet, err
 }
 
-// hideTLS clears CLIENT_SSL in a server's greeting. Since 11.4, mariadb-backup takes up the offer in spite of --skip-ssl, and the relay
-// could not read its statements. Both ends are on this machine. MariaDB's documentation, "Initial Handshake Packet".
+// hideTLS clears CLIENT_SSL in a server's greeting. Since 11.4, mariadb-backup takes up the offer
+// in spite of --skip-ssl, and the relay could not read its statements. Both ends are on this
+// machine. MariaDB's documentation, "Initial Handshake Packet".
 func hideTLS(greeting []byte) {
 	const protocol, clientSSL = 10, 0x0800
 	version := bytes.IndexByte(greeting, 0)

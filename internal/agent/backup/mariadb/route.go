@@ -16,7 +16,8 @@ const (
 	// Renamed logs the staging of the tables and one RENAME TABLE. It is unsafe with a replication filter, which would
 	// drop the staging and pass the rename.
 	Renamed Route = ""
-	// Refilled logs only statements that name the restored tables, which every filter treats like the site's own statements.
+	// Refilled logs only statements that name the restored tables, which every filter treats like
+	// the site's own statements.
 	Refilled Route = "refilled"
 	// Unlogged logs nothing: the server's own filter leaves the database out.
 	Unlogged Route = "unlogged"
@@ -28,23 +29,29 @@ type Replicas struct {
 	Filtered bool     // some replica has one
 }
 
-// route picks how the tables that l restores reach the replicas. A primary can't see its replicas' replication filters, so
-// route assumes that a replica has one unless its agent has reported otherwise.
+// route picks how the tables that l restores reach the replicas. A primary can't see its replicas'
+// replication filters, so route assumes that a replica has one unless its agent has reported
+// otherwise.
 func (t *Transfer) route(ctx context.Context, l *Load) (Route, error) {
 	r, err := t.Live.row(ctx, "SELECT @@log_bin logs, "+t.Live.sql.everConnected+
 		" + (SELECT COUNT(*) FROM mysql.user WHERE repl_slave_priv='Y' AND super_priv='N') signs")
 	if err != nil || t.Beside || r["logs"] == "0" {
 		return Renamed, err
 	}
+
 	filter, err := t.Live.LogFilter(ctx)
 	if err != nil {
 		return Renamed, err
 	}
+
 	connected, err := t.Live.rows(ctx, t.Live.sql.replicas)
 	if err != nil {
 		return Renamed, fmt.Errorf("list the replicas: %w", err)
 	}
-	unknown := slices.ContainsFunc(connected, func(r sqlconn.Row) bool { return !slices.Contains(t.Replicas.Plain, uint32(r.Int("server_id"))) })
+
+	unknown := slices.ContainsFunc(connected, func(r sqlconn.Row) bool {
+		return !slices.Contains(t.Replicas.Plain, uint32(r.Int("server_id")))
+	})
 	away := r.Int("signs") > 0 && len(connected) == 0 && len(t.Replicas.Plain) == 0
 	switch {
 	case !filter.Logs(l.Database):
@@ -52,6 +59,7 @@ func (t *Transfer) route(ctx context.Context, l *Load) (Route, error) {
 	case !filter.Logs(l.New), t.Replicas.Filtered, unknown, away:
 		return Refilled, nil
 	}
+
 	return Renamed, nil
 }
 

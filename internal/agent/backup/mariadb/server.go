@@ -1,5 +1,6 @@
-// Package mariadb backs up a MariaDB or MySQL server and records checksums of its tables as of the backup. It also starts a
-// throw-away server from a backup, and copies tables from there into a running server. A dialect holds what differs between the two.
+// Package mariadb backs up a MariaDB or MySQL server and records checksums of its tables as of the
+// backup. It also starts a throw-away server from a backup, and copies tables from there into a
+// running server. A dialect holds what differs between the two.
 package mariadb
 
 import (
@@ -52,10 +53,12 @@ func (a Account) password() (string, error) {
 	if a.PasswordFile == "" {
 		return "", nil
 	}
+
 	password, err := input.ReadPassword(a.PasswordFile)
 	if err != nil {
 		return "", fmt.Errorf("read password_file: %w", err)
 	}
+
 	return password, nil
 }
 
@@ -65,6 +68,7 @@ func (a Account) Connect(ctx context.Context) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c, err := connect(ctx, a.Socket, a.User, password)
 	switch {
 	case errors.Is(err, unix.ENOENT), errors.Is(err, unix.ECONNREFUSED):
@@ -76,6 +80,7 @@ func (a Account) Connect(ctx context.Context) (*Conn, error) {
 	case err != nil:
 		return nil, fmt.Errorf("log in to %s at %s: %w", a.Name(), a.Socket, err)
 	}
+
 	return c, nil
 }
 
@@ -86,15 +91,18 @@ func connect(ctx context.Context, socket, user, password string) (*Conn, error) 
 func dial(ctx context.Context, l sqlconn.Login) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
+
 	conn, err := sqlconn.Dial(ctx, l, sqlconn.Options{ServerPacketLimit: true})
 	if err != nil {
 		return nil, err
 	}
+
 	c := &Conn{conn: conn, socket: l.Address, user: l.User, password: l.Password}
 	if err := c.greet(ctx); err != nil {
 		c.Close()
 		return nil, err
 	}
+
 	return c, nil
 }
 
@@ -104,9 +112,11 @@ func (c *Conn) greet(ctx context.Context) error {
 	if err == nil {
 		c.version, err = flavor.Parse(r["version"])
 	}
+
 	if err = cmp.Or(err, c.version.CheckMySQL()); err != nil {
 		return err
 	}
+
 	c.dialect = dialectOf(c.version)
 	c.sql = c.dialect.phrases()
 	return c.exec(ctx, c.sql.session)
@@ -134,6 +144,7 @@ func (c *Conn) rows(ctx context.Context, query string) (all []sqlconn.Row, err e
 		all = append(all, r)
 		return nil
 	})
+
 	return all, err
 }
 

@@ -10,8 +10,9 @@ import (
 	"strings"
 )
 
-// Settings holds the server's settings that a backup records for a later restore, such as the time zone and the replication
-// filters. The settings needed to open the data directory are in Layout instead.
+// Settings holds the server's settings that a backup records for a later restore, such as the time
+// zone and the replication filters. The settings needed to open the data directory are in Layout
+// instead.
 type Settings struct {
 	Options []string `json:"options,omitempty"`      // for the throw-away server
 	Zone    string   `json:"time_zone,omitempty"`    // the server's TZ, if it is known
@@ -20,8 +21,9 @@ type Settings struct {
 	Filters Filters  `json:"filters,omitzero"`
 }
 
-// replayed lists the variables that change what a statement does or how an index is built, and that binary logs don't record.
-// It has no paths: the throw-away server must not touch the live server's files.
+// replayed lists the variables that change what a statement does or how an index is built, and that
+// binary logs don't record. It has no paths: the throw-away server must not touch the live server's
+// files.
 const replayed = `'ARIA_BLOCK_SIZE', 'BLOCK_ENCRYPTION_MODE', 'DEFAULT_REGEX_FLAGS', 'DEFAULT_STORAGE_ENGINE', 'DEFAULT_WEEK_FORMAT',
 	'DIV_PRECISION_INCREMENT', 'EXPLICIT_DEFAULTS_FOR_TIMESTAMP', 'FT_MAX_WORD_LEN', 'FT_MIN_WORD_LEN', 'GROUP_CONCAT_MAX_LEN',
 	'INNODB_AUTOINC_LOCK_MODE', 'INNODB_COMPRESSION_ALGORITHM', 'INNODB_COMPRESSION_DEFAULT', 'INNODB_DEFAULT_ENCRYPTION_KEY_ID',
@@ -35,18 +37,24 @@ func (c *Conn) Settings(ctx context.Context) (*Settings, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the server's settings: %w", err)
 	}
+
 	s := new(Settings)
 	for _, r := range rows {
 		s.Options = append(s.Options, cmp.Or(r["word"], "--loose-"+strings.ReplaceAll(r["variable_name"], "_", "-")+"="+r["value"]))
 	}
+
 	r, err := c.row(ctx, "SELECT @@datadir data, @@pid_file pid, @@global.binlog_format format")
 	if err != nil {
 		return nil, err
 	}
-	s.Format, s.Zone = r["format"], zoneOf(from(r["data"], r["pid"]))
+
+	s.Format = r["format"]
+	s.Zone = zoneOf(from(r["data"], r["pid"]))
+
 	if s.Offsets, err = c.zoneOffsets(ctx); err != nil {
 		return nil, err
 	}
+
 	s.Filters, err = c.filters(ctx)
 	return s, err
 }
@@ -68,26 +76,30 @@ func zoneOf(pidFile string) string {
 			return zone
 		}
 	}
+
 	link, _ := os.Readlink("/etc/localtime") // a copied file has no name
 	_, zone, _ := strings.Cut(link, "zoneinfo/")
 	return zone
 }
 
-// encryptionOptions returns an option file with the key management that mariadb-backup noted in a data directory. It leaves out the
-// other options, some of which name the live server's folders.
+// encryptionOptions returns an option file with the key management that mariadb-backup noted in a
+// data directory. It leaves out the other options, some of which name the live server's folders.
 func encryptionOptions(data string) ([]byte, error) {
 	text, err := os.ReadFile(filepath.Join(data, backupOptions))
-	kept, prefixes := []byte("[mysqld]\n"), []string{"plugin_", "innodb_encrypt_"}
+	kept := []byte("[mysqld]\n")
+	prefixes := []string{"plugin_", "innodb_encrypt_"}
 	for line := range strings.Lines(string(text)) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		if name == "plugin_load" { // the plugin's own options follow, and begin with its name
 			plugin, _, _ := strings.Cut(value, "=")
 			prefixes = append(prefixes, plugin+"_")
 		}
+
 		if value != "" && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) }) {
 			kept = append(kept, line...)
 		}
 	}
+
 	return kept, err
 }
 
@@ -102,5 +114,6 @@ func (l Layout) Needs() (options []string) {
 	if l.LowerCase != 0 {
 		options = append(options, fmt.Sprint("lower_case_table_names=", l.LowerCase))
 	}
+
 	return options
 }

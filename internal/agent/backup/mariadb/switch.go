@@ -20,18 +20,27 @@ func (t *Transfer) Switch(ctx context.Context, l *Load) error {
 	if err := l.begin(ctx, c); err != nil {
 		return err
 	}
+
 	before, err := l.plan(ctx, c, t.Salvage)
 	if err != nil {
 		return err
 	}
+
 	if err := archive.SaveRecord(t.Journal, t); err != nil {
 		return err
 	}
+
 	err = c.exec(ctx, string(logging(l.Route != Unlogged).Text), "CREATE DATABASE IF NOT EXISTS "+sqlconn.QuoteName(l.Database)+l.options, "USE "+sqlconn.QuoteName(l.Database))
 	if err != nil {
 		return err
 	}
-	s := script{stages: append([]stage{{before, l.Undo}}, l.fill()...), after: l.After, last: []statement{plain("DROP DATABASE %s", sqlconn.QuoteName(l.New))}}
+
+	s := script{
+		stages: append([]stage{{before, l.Undo}}, l.fill()...),
+		after:  l.After,
+		last:   []statement{plain("DROP DATABASE %s", sqlconn.QuoteName(l.New))},
+	}
+
 	l.Problem, err = c.dialect.runSwitch(context.WithoutCancel(ctx), t, l, s)
 	if errors.Is(err, mysql.ErrPktTooLarge) {
 		return fmt.Errorf("the switch of %q exceeds the server's max_allowed_packet: raise it, and restore again", l.Database)
@@ -39,11 +48,13 @@ func (t *Transfer) Switch(ctx context.Context, l *Load) error {
 	if err != nil {
 		return fmt.Errorf("switch the tables of %q: %w", l.Database, err)
 	}
+
 	return nil
 }
 
-// plan returns the statements that replace the live tables, up to and including the RENAME TABLE. It sets l.After to the
-// statements that follow the rename, and l.Undo to those that run if the rename does not happen.
+// plan returns the statements that replace the live tables, up to and including the RENAME TABLE.
+// It sets l.After to the statements that follow the rename, and l.Undo to those that run if the
+// rename does not happen.
 func (l *Load) plan(ctx context.Context, c *Conn, salvage string) (before []statement, err error) {
 	tables, err1 := l.tablesIn(ctx, c)
 	objects, err2 := l.objectsIn(ctx, c)
@@ -51,39 +62,52 @@ func (l *Load) plan(ctx context.Context, c *Conn, salvage string) (before []stat
 	if err := errors.Join(err1, err2, err3, c.chooseEngine(ctx), l.setAside(ctx, c, tables, salvage)); err != nil {
 		return nil, err
 	}
+
 	drops, unlink, err := l.replaceDamaged(ctx, c)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := c.waitForTables(ctx, slices.DeleteFunc(slices.Clone(tables), func(t Table) bool { return slices.Contains(l.Damaged, t) })); err != nil {
 		return nil, err
 	}
+
 	l.Replaced = len(tables)+len(objects) > 0
+
 	renames, err := l.renames(ctx, c, tables, objects, keys)
 	if err != nil {
 		return nil, err
 	}
+
 	staging := logging(l.Route == Renamed)
-	if before = []statement{staging}; l.Replaced {
+	before = []statement{staging}
+	if l.Replaced {
 		before = append(before, l.keepAside(objects)...)
 	}
-	before, l.Undo = slices.Concat(before, []statement{logging(false)}, drops, []statement{staging}), []statement{staging}
+
+	before = slices.Concat(before, []statement{logging(false)}, drops, []statement{staging})
+	l.Undo = []statement{staging}
 	for _, o := range objects {
-		before, l.Undo = append(before, o.drop()), append(l.Undo, o.drop(), o.create)
+		before = append(before, o.drop())
+		l.Undo = append(l.Undo, o.drop(), o.create)
 	}
+
 	if len(renames) > 0 {
 		before = append(before, plain("RENAME TABLE %s", strings.Join(renames, ", ")))
 	}
+
 	l.After = slices.Concat(l.finish(), []statement{staging}, l.relink(keys), unlink)
 	return before, nil
 }
 
-// renames returns the "a TO b" clauses of the RENAME TABLE that moves the live tables away and brings in the restored tables
-// or their placeholders. live and objects are the tables and the triggers, routines, views and events to replace.
+// renames returns the "a TO b" clauses of the RENAME TABLE that moves the live tables away and
+// brings in the restored tables or their placeholders. live and objects are the tables and the
+// triggers, routines, views and events to replace.
 func (l *Load) renames(ctx context.Context, c *Conn, live []Table, objects []object, keys []foreignKey) (all []string, err error) {
 	for _, t := range live {
 		all = append(all, t.quoted()+" TO "+sqlconn.QuoteName(l.Old, t.Name))
 	}
+
 	if l.Route == Refilled {
 		if err := c.exec(ctx, string(c.placeholder(sqlconn.QuoteName(l.New, waiting)).Text)); err != nil {
 			return nil, err
@@ -91,9 +115,11 @@ func (l *Load) renames(ctx context.Context, c *Conn, live []Table, objects []obj
 		placeholders, err := c.dialect.planRefill(ctx, c, l, live, objects, keys)
 		return slices.Concat(all, []string{sqlconn.QuoteName(l.New, waiting) + " TO " + sqlconn.QuoteName(l.New, filling)}, placeholders), err
 	}
+
 	for _, t := range l.Tables {
 		all = append(all, sqlconn.QuoteName(l.New, t.Name)+" TO "+t.quoted())
 	}
+
 	return all, nil
 }
 
@@ -108,39 +134,49 @@ func (l *Load) finish() (all []statement) {
 			all = append(all, o.drop(), o.create)
 		}
 	}
+
 	if l.Table == "" {
 		all = append(all, plain("ALTER DATABASE%s", l.options))
 	}
+
 	return all
 }
 
-// waitForTables waits until the transactions that use the tables have ended. A restore drops the triggers just before its
-// RENAME TABLE, so if that statement did the waiting, the site would run without its triggers meanwhile.
+// waitForTables waits until the transactions that use the tables have ended. A restore drops the
+// triggers just before its RENAME TABLE, so if that statement did the waiting, the site would run
+// without its triggers meanwhile.
 func (c *Conn) waitForTables(ctx context.Context, tables []Table) error {
 	if len(tables) == 0 {
 		return nil
 	}
+
 	var locks []string
 	for _, t := range tables {
 		locks = append(locks, t.quoted()+" WRITE")
 	}
+
 	if err := c.exec(ctx, "LOCK TABLES "+strings.Join(locks, ", ")); sqlconn.IsError(err, sqlconn.CodeLockWait) {
-		return fmt.Errorf("a long transaction uses the tables of %q: find it with SHOW PROCESSLIST, end it, and restore again", tables[0].Database)
+		return fmt.Errorf("a long transaction uses the tables of %q: find it with SHOW PROCESSLIST, end it, and restore again",
+			tables[0].Database)
 	}
+
 	return c.exec(ctx, "UNLOCK TABLES") // a broken table can't be locked, but it can be replaced
 }
 
-// definitions names the table in which a restore saves the triggers, routines, views and events that it replaces. It is in
-// the database that keeps the replaced tables (Load.Old).
+// definitions names the table in which a restore saves the triggers, routines, views and events
+// that it replaces. It is in the database that keeps the replaced tables (Load.Old).
 const definitions = "drover_definitions"
 
 func (l *Load) keepAside(objects []object) []statement {
 	all := []statement{plain("CREATE DATABASE %s", sqlconn.QuoteName(l.Old))}
 	for i, o := range objects {
 		if i == 0 {
-			all = append(all, plain("CREATE TABLE %s (n INT PRIMARY KEY, definition LONGBLOB)", sqlconn.QuoteName(l.Old, definitions)))
+			all = append(all, plain("CREATE TABLE %s (n INT PRIMARY KEY, definition LONGBLOB)",
+				sqlconn.QuoteName(l.Old, definitions)))
 		}
-		all = append(all, plain("INSERT INTO %s VALUES (%d, X'%x')", sqlconn.QuoteName(l.Old, definitions), i, o.create.Text))
+		all = append(all, plain("INSERT INTO %s VALUES (%d, X'%x')",
+			sqlconn.QuoteName(l.Old, definitions), i, o.create.Text))
 	}
+
 	return all
 }

@@ -50,12 +50,20 @@ func (c *Conn) tables(ctx context.Context, where string) (all []Table, err error
 	rows, err := c.rows(ctx, "SELECT table_schema, table_name, engine, table_type, "+c.sql.fileOf+
 		" file FROM information_schema.tables WHERE table_type<>'VIEW' AND "+where+" ORDER BY 1, 2")
 	for _, r := range rows {
-		t := Table{Database: r["table_schema"], Name: r["table_name"], Engine: r["engine"], Type: r["table_type"], file: r["file"]}
+		t := Table{
+			Database: r["table_schema"],
+			Name:     r["table_name"],
+			Engine:   r["engine"],
+			Type:     r["table_type"],
+			file:     r["file"],
+		}
 		if t.file == "" {
 			t.file = fileName(t.Database) + "/" + fileName(t.Name)
 		}
+
 		all = append(all, t)
 	}
+
 	return all, err
 }
 
@@ -65,7 +73,8 @@ func (c *Conn) storedTables(ctx context.Context) ([]Table, error) {
 	return slices.DeleteFunc(all, func(t Table) bool { return !t.stored() }), err
 }
 
-// fileName returns how the server writes a name on disk. That is right for ASCII and Chinese; letters that have a case use other codes.
+// fileName returns how the server writes a name on disk. That is right for ASCII and Chinese;
+// letters that have a case use other codes.
 func fileName(name string) string {
 	var b strings.Builder
 	for _, r := range name {
@@ -75,6 +84,7 @@ func fileName(name string) string {
 			fmt.Fprintf(&b, "@%04x", r)
 		}
 	}
+
 	return b.String()
 }
 
@@ -101,7 +111,9 @@ const (
 func (c *Conn) columns(ctx context.Context, t Table) (all []column, source string, err error) {
 	rows, err := c.rows(ctx, `SELECT column_name, data_type, generation_expression expression FROM information_schema.columns
 		WHERE table_schema=`+sqlconn.QuoteString(t.Database)+" AND table_name="+sqlconn.QuoteString(t.Name)+" ORDER BY ordinal_position")
-	source, period := t.quoted(), false
+	source = t.quoted()
+
+	period := false
 	for _, r := range rows {
 		if e := r["expression"]; e == "ROW START" || e == "ROW END" {
 			period = true
@@ -110,11 +122,14 @@ func (c *Conn) columns(ctx context.Context, t Table) (all []column, source strin
 		}
 		all = append(all, newColumn(r["column_name"], r["data_type"]))
 	}
+
 	if t.Type == "SYSTEM VERSIONED" {
-		if source += " FOR SYSTEM_TIME ALL"; !period {
+		source += " FOR SYSTEM_TIME ALL"
+		if !period {
 			all = append(all, newColumn("row_start", "timestamp"), newColumn("row_end", "timestamp"))
 		}
 	}
+
 	return all, source, err
 }
 
@@ -136,33 +151,41 @@ func newColumn(name, kind string) column {
 	case "mediumtext", "longtext", "mediumblob", "longblob": // CAST makes NULL of what exceeds max_allowed_packet
 		return column{name, name, raw, asBytes}
 	}
+
 	return column{name, raw, raw, asBytes}
 }
 
-// measure counts the rows and sums a hash of each. Unlike CHECKSUM TABLE, the sum does not depend on how rows are stored.
+// measure counts the rows and sums a hash of each. Unlike CHECKSUM TABLE, the sum does not depend
+// on how rows are stored.
 func (c *Conn) measure(ctx context.Context, t Table) (Table, error) {
 	columns, source, err := c.columns(ctx, t)
 	if err != nil {
 		return t, err
 	}
+
 	values := []string{"''"}
 	for _, col := range columns {
 		values = append(values, "IFNULL(CRC32("+col.hash+"),'')")
 	}
+
 	r, err := c.row(ctx, "SELECT SQL_NO_CACHE COUNT(*) n, IFNULL(SUM(CAST(CONV(LEFT(MD5(CONCAT_WS(',',"+strings.Join(values, ",")+
 		")),16),16,10) AS UNSIGNED)),0) total FROM "+source)
-	t.Rows, t.Sum = r.Int("n"), r["total"]
+	t.Rows = r.Int("n")
+	t.Sum = r["total"]
+
 	return t, err
 }
 
-// Compare checks each table against its recorded row count and checksum. A table without a checksum only has to be readable.
-// Compare reports its progress in rows to the callback count, and returns the differences as an archive.MismatchError.
+// Compare checks each table against its recorded row count and checksum. A table without a checksum
+// only has to be readable. Compare reports its progress in rows to the callback count, and returns
+// the differences as an archive.MismatchError.
 func (c *Conn) Compare(ctx context.Context, noted []Table, count tool.Counter) error {
 	var found archive.MismatchError
 	for _, want := range noted {
 		if want.Damaged {
 			continue
 		}
+
 		got, err := c.measure(ctx, want)
 		switch {
 		case sqlconn.IsServerError(err):
@@ -175,7 +198,9 @@ func (c *Conn) Compare(ctx context.Context, noted []Table, count tool.Counter) e
 		case got.Sum != want.Sum:
 			found = append(found, fmt.Sprintf("table %q has other values", want))
 		}
+
 		count(want.Rows)
 	}
+
 	return found.OrNil()
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// A Transfer brings tables into a running server with plain SQL, so its replicas and binary logs follow. It keeps a journal, from
-// which Recover cleans up after a crash.
+// A Transfer brings tables into a running server with plain SQL, so its replicas and binary logs
+// follow. It keeps a journal, from which Recover cleans up after a crash.
 type Transfer struct {
 	Journal  string   `json:"-"` // the path of a file
 	Live     *Conn    `json:"-"`
@@ -63,6 +63,7 @@ func (c *Conn) Databases(ctx context.Context) (all []string, err error) {
 			all = append(all, name)
 		}
 	}
+
 	return all, err
 }
 
@@ -72,62 +73,86 @@ func (c *Conn) CheckPrimary(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
 	info, err := c.Info(ctx)
 	if err == nil && (r["locked"] != "0" || info.Replica && info.Replicas == 0) {
-		return fmt.Errorf("the %s on this machine is a replica or read-only: run the restore on the primary", c.version.Flavor)
+		return fmt.Errorf("the %s on this machine is a replica or read-only: run the restore on the primary",
+			c.version.Flavor)
 	}
+
 	return err
 }
 
 // Stage copies a database, or one of its tables, into a new database of the live server, and compares the copy.
 func (t *Transfer) Stage(ctx context.Context, from *Conn, database, table string, begin func(rows int64) tool.Counter) error {
 	name := stamp()
-	l := &Load{Database: database, Table: table, New: wire.NewPrefix + name, Old: wire.OldPrefix + name, missing: t.Missing}
+	l := &Load{
+		Database: database,
+		Table:    table,
+		New:      wire.NewPrefix + name,
+		Old:      wire.OldPrefix + name,
+		missing:  t.Missing,
+	}
+
 	if t.Beside {
 		l.New = wire.CopyPrefix + name
 	}
+
 	rows, err := l.read(ctx, from)
 	if err != nil {
 		return err
 	}
+
 	if err := l.unparkEvents(ctx, from, t.Live); err != nil {
 		return fmt.Errorf("read the events of %q: %w", database, err)
 	}
+
 	if err := t.checkServer(ctx, from, l); err != nil {
 		return err
 	}
+
 	if l.Route, err = t.route(ctx, l); err != nil {
 		return err
 	}
+
 	t.Loads = append(t.Loads, l)
 	if err := archive.SaveRecord(t.Journal, t); err != nil {
 		return err
 	}
+
 	if err := l.begin(ctx, t.Live); err != nil {
 		return err
 	}
+
 	if err := t.Live.exec(ctx, "CREATE DATABASE "+sqlconn.QuoteName(l.New)+l.options, "USE "+sqlconn.QuoteName(l.New)); err != nil {
 		return err
 	}
+
 	count := begin(rows)
 	var copies []Table
 	for i, table := range l.Tables {
-		if err = l.create(ctx, t.Live, i); err == nil && table.stored() {
+		err = l.create(ctx, t.Live, i)
+		if err == nil && table.stored() {
 			err = copyRows(ctx, from, t.Live, table, count)
 		}
 		if err != nil {
 			return fmt.Errorf("copy table %q: %w", table, err)
 		}
-		if table.Database = l.New; table.stored() {
+
+		table.Database = l.New
+		if table.stored() {
 			copies = append(copies, table)
 		}
 	}
+
 	if err := t.Live.Compare(ctx, copies, func(int64) {}); err != nil {
 		return fmt.Errorf("check the copy in the running server: %v", err) // not wrapped: the backup is not to blame
 	}
+
 	if l.Route == Refilled {
 		return l.checkRoom(ctx, from, t.Live)
 	}
+
 	return nil
 }
 
@@ -136,16 +161,18 @@ func stamp() string {
 	return time.Now().Format("20060102_150405_") + strings.ToLower(rand.Text()[:4])
 }
 
-// read reads the tables to restore from the throw-away server into l, with their definitions and the triggers, routines,
-// views and events. It returns the total number of rows.
+// read reads the tables to restore from the throw-away server into l, with their definitions and
+// the triggers, routines, views and events. It returns the total number of rows.
 func (l *Load) read(ctx context.Context, from *Conn) (rows int64, err error) {
 	r, err := from.row(ctx, "SELECT default_collation_name c FROM information_schema.schemata WHERE schema_name"+siteData+" AND schema_name="+sqlconn.QuoteString(l.Database))
 	if err != nil {
 		return 0, err
 	}
+
 	if l.Tables, err = l.tablesIn(ctx, from); err != nil {
 		return 0, err
 	}
+
 	const advice = "at that point: check the name, or go back further with --to or an ID"
 	if r == nil {
 		return 0, fmt.Errorf("the site had no database %q %s", l.Database, advice)
@@ -153,18 +180,23 @@ func (l *Load) read(ctx context.Context, from *Conn) (rows int64, err error) {
 	if l.Table != "" && len(l.Tables) == 0 {
 		return 0, fmt.Errorf("database %q had no table %q %s", l.Database, l.Table, advice)
 	}
+
 	for i, t := range l.Tables {
 		create, err := l.definition(ctx, from, t)
 		if err != nil {
 			return 0, fmt.Errorf("read table %q: %w", t, err)
 		}
-		if l.creates = append(l.creates, create); t.stored() {
+
+		l.creates = append(l.creates, create)
+
+		if t.stored() {
 			if l.Tables[i], err = from.measure(ctx, t); err != nil {
 				return 0, fmt.Errorf("read table %q: %w", t, err)
 			}
 			rows += l.Tables[i].Rows
 		}
 	}
+
 	l.options = " COLLATE " + sqlconn.QuoteName(r["c"])
 	l.objects, err = l.objectsIn(ctx, from)
 	return rows, err
@@ -185,11 +217,14 @@ func (l *Load) objectsIn(ctx context.Context, c *Conn) ([]object, error) {
 			all = slices.DeleteFunc(all, func(o object) bool { return slices.Contains(kept, o) })
 		}
 	}
+
 	return all, err
 }
 
 // covers reports whether this restore replaces the live table t.
 func (l *Load) covers(t Table) bool {
-	missing := slices.ContainsFunc(l.missing, func(m Table) bool { return m.Database == t.Database && m.Name == t.Name })
+	missing := slices.ContainsFunc(l.missing, func(m Table) bool {
+		return m.Database == t.Database && m.Name == t.Name
+	})
 	return t.Database == l.Database && (l.Table == "" || t.Name == l.Table) && !missing
 }

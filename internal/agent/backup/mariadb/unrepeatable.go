@@ -24,10 +24,12 @@ func Unrepeatable(sql string) string {
 	if !slices.ContainsFunc(unrepeatableWords, func(word string) bool { return strings.Contains(sql, word) }) {
 		return ""
 	}
+
 	match := unrepeatable.FindStringSubmatch(notCode.ReplaceAllString(sql, " "))
 	if match == nil {
 		return ""
 	}
+
 	return strings.ToUpper(match[1]+match[2]) + "()"
 }
 
@@ -38,6 +40,7 @@ func (c *Conn) Unrepeatable(ctx context.Context, database string) (string, error
 	if database != "" {
 		where = "=" + sqlconn.QuoteString(database)
 	}
+
 	rows, err := c.rows(ctx, "SELECT column_default text FROM information_schema.columns WHERE column_default LIKE '%(%' AND table_schema"+where+
 		" UNION SELECT action_statement FROM information_schema.triggers WHERE event_object_schema"+where+
 		" UNION SELECT routine_definition FROM information_schema.routines WHERE routine_type='FUNCTION' AND routine_schema"+where)
@@ -46,5 +49,6 @@ func (c *Conn) Unrepeatable(ctx context.Context, database string) (string, error
 			return name, nil
 		}
 	}
+
 	return "", err
 }

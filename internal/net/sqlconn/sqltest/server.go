@@ -27,6 +27,7 @@ const Null = "\xfb"
 // An error other than a MySQLError ends the connection.
 func Serve(conn net.Conn, trips *atomic.Int32, answer func(query string) ([]sqlconn.Row, error)) {
 	defer conn.Close()
+
 	packets, head := []string{greeting}, []byte{0, 0, 0, 255} // the last byte numbers the packets
 	for {
 		var out []byte
@@ -34,24 +35,30 @@ func Serve(conn net.Conn, trips *atomic.Int32, answer func(query string) ([]sqlc
 			head[3]++
 			out = append(append(out, byte(len(p)), byte(len(p)>>8), 0, head[3]), p...)
 		}
+
 		if _, err := conn.Write(out); err != nil {
 			return
 		}
+
 		if _, err := io.ReadFull(conn, head); err != nil {
 			return
 		}
+
 		request := make([]byte, binary.LittleEndian.Uint16(head))
 		if _, err := io.ReadFull(conn, request); err != nil {
 			return
 		}
+
 		query, ok := strings.CutPrefix(string(request), "\x03")
 		if !ok { // a login or a ping
 			query = "DO 0"
 		}
+
 		queries := []string{query}
 		if strings.HasPrefix(query, "SELECT") || strings.HasPrefix(query, "SHOW") {
 			queries = strings.Split(query, ";\n")
 		}
+
 		trips.Add(1)
 		packets = nil
 		for i, query := range queries {
@@ -62,6 +69,7 @@ func Serve(conn net.Conn, trips *atomic.Int32, answer func(query string) ([]sqlc
 			} else if err != nil {
 				return
 			}
+
 			if len(rows) == 0 && len(queries) == 1 {
 				packets = []string{"\x00\x00\x00\x02\x00\x00\x00"} // OK
 			} else {
@@ -74,18 +82,22 @@ func Serve(conn net.Conn, trips *atomic.Int32, answer func(query string) ([]sqlc
 // resultPackets returns a result set. more announces another.
 func resultPackets(rows []sqlconn.Row, more bool) []string {
 	const textColumn = "\x00\x0c\x21\x00\xff\x00\x00\x00\xfd\x00\x00\x00\x00\x00"
-	end, names := "\xfe\x00\x00\x02\x00", []string{"none"}
+	end := "\xfe\x00\x00\x02\x00"
+	names := []string{"none"}
+
 	if more {
 		end = "\xfe\x00\x00\x0a\x00"
 	}
 	if len(rows) > 0 {
 		names = slices.Collect(maps.Keys(rows[0]))
 	}
+
 	sized := func(text string) string { return string([]byte{252, byte(len(text)), byte(len(text) >> 8)}) + text }
 	packets := []string{string(rune(len(names)))}
 	for _, name := range names {
 		packets = append(packets, "\x00\x00\x00\x00"+sized(name)+textColumn)
 	}
+
 	packets = append(packets, end)
 	for _, r := range rows {
 		var values strings.Builder
@@ -96,7 +108,9 @@ func resultPackets(rows []sqlconn.Row, more bool) []string {
 				values.WriteString(sized(r[name]))
 			}
 		}
+
 		packets = append(packets, values.String())
 	}
+
 	return append(packets, end)
 }
