@@ -28,15 +28,18 @@ func (c *Config) accounts(monitor string) []account {
 		{heartbeatAccount, "localhost", []string{"SELECT, UPDATE ON drover.*"}},
 		{directorAccount, "%", []string{"SELECT ON drover.*", monitor + " ON *.*"}},
 	}
+
 	for _, m := range c.Members {
 		list = append(list,
 			account{adminAccount, m.Address.String(), []string{"ALL ON *.*"}},
 			account{replicaAccount, m.Address.String(), []string{"REPLICATION SLAVE ON *.*"}})
 	}
+
 	return list
 }
 
-// hash returns an account's password as mysql_native_password stores it, which keeps the password out of the server's logs.
+// hash returns an account's password as mysql_native_password stores it, which keeps the password
+// out of the server's logs.
 func (s secret) hash(account string) string {
 	inner := sha1.Sum([]byte(s.password(account)))
 	return fmt.Sprintf("*%X", sha1.Sum(inner[:]))
@@ -55,11 +58,14 @@ func (s *server) allowHashes(ctx context.Context, job func(context.Context) erro
 	if !sqlconn.IsError(err, sqlconn.CodeOptionPrevents) {
 		return err
 	}
-	// A plugin such as simple_password_check or cracklib can't judge a hash, so MariaDB refuses it. These passwords have 128
-	// random bits, and every server derives the same ones, so they can't follow each site's rules.
+
+	// A plugin such as simple_password_check or cracklib can't judge a hash, so MariaDB refuses it.
+	// These passwords have 128 random bits, and every server derives the same ones, so they can't
+	// follow each site's rules.
 	if err := s.Do(ctx, "allow password hashes", "SET GLOBAL strict_password_validation=0"); err != nil {
 		return err
 	}
+
 	ctx = context.WithoutCancel(ctx)
 	return errors.Join(job(ctx), s.Do(ctx, "refuse password hashes again", "SET GLOBAL strict_password_validation=1"))
 }
@@ -71,11 +77,13 @@ func (c *Cluster) grantAll(ctx context.Context) error {
 				return err
 			}
 		}
+
 		// default_password_lifetime would end replication one day.
 		if err := c.self.Do(ctx, "create the account "+a.user, "ALTER USER ?@? PASSWORD EXPIRE NEVER", a.user, a.host); err != nil {
 			return err
 		}
 	}
+
 	return nil
 }
 

@@ -32,13 +32,17 @@ func (s *server) readAudience(ctx context.Context) (a audience, err error) {
 	if a.accounts, err = readAccountHosts(ctx, s.Session); err != nil {
 		return a, err
 	}
+
 	err = s.Each(ctx, func(r sqlconn.Row) {
-		a.readers, a.acking = append(a.readers, reader{r["id"], r["user"], r["host"]}), int(r.Uint("acking"))
+		a.readers = append(a.readers, reader{r["id"], r["user"], r["host"]})
+		a.acking = int(r.Uint("acking"))
 	}, s.Spell(`SELECT id, user, host, (SELECT variable_value FROM information_schema.global_status
 		WHERE variable_name='Rpl_semi_sync_master_clients') acking FROM information_schema.processlist WHERE command LIKE 'Binlog%'`))
+
 	for i, r := range a.readers {
 		a.readers[i].host = a.address(ctx, r)
 	}
+
 	return a, err
 }
 
@@ -49,32 +53,37 @@ func (a *audience) address(ctx context.Context, r reader) string {
 	if i := strings.LastIndexByte(host, ':'); i >= 0 {
 		host = host[:i]
 	}
+
 	if r.user != replicaAccount {
 		return host
 	}
+
 	return a.resolve(ctx, host)
 }
 
-// resolve looks up a host name, and returns the first of its IP addresses that has Drover's replication account. If none
-// has, or if host is an address already, it returns host.
+// resolve looks up a host name, and returns the first of its IP addresses that has Drover's
+// replication account. If none has, or if host is an address already, it returns host.
 func (a *audience) resolve(ctx context.Context, host string) string {
 	if _, err := netip.ParseAddr(host); err == nil {
 		return host
 	}
+
 	found, _ := net.DefaultResolver.LookupNetIP(ctx, "ip", host) // without an answer, the reader counts as a stranger
 	for _, address := range found {
 		if text := address.Unmap().String(); slices.Contains(a.accounts, text) {
 			return text
 		}
 	}
+
 	return host
 }
 
-// nextAckers updates the list of hosts that may acknowledge commits. It takes the previous list, and the connections that
-// read the primary's binary log.
+// nextAckers updates the list of hosts that may acknowledge commits. It takes the previous list,
+// and the connections that read the primary's binary log.
 //
-// A server stays listed until its account is dropped. A replica outside the cluster (stranger) stays until it is seen with
-// semi-sync off. If it has only disconnected, it could come back at a time when an updated list can't reach the replicas.
+// A server stays listed until its account is dropped. A replica outside the cluster (stranger)
+// stays until it is seen with semi-sync off. If it has only disconnected, it could come back at a
+// time when an updated list can't reach the replicas.
 func (l servers) nextAckers(last topology.Ackers, a audience) (next topology.Ackers) {
 	var foreign, connected []string
 	atLeast, atMost := 0, 0 // bounds on how many of Drover's replicas acknowledge
@@ -84,10 +93,12 @@ func (l servers) nextAckers(last topology.Ackers, a audience) (next topology.Ack
 			foreign = append(foreign, r.String())
 			continue
 		}
+
 		if slices.Contains(connected, r.host) { // the primary has yet to notice that the old connection is dead
 			atMost++
 			continue
 		}
+
 		connected = append(connected, r.host)
 		if s == nil || s.Err != nil {
 			atMost++
@@ -95,18 +106,23 @@ func (l servers) nextAckers(last topology.Ackers, a audience) (next topology.Ack
 			atLeast, atMost = atLeast+1, atMost+1
 		}
 	}
+
 	for _, host := range a.accounts {
 		if l.at(host) != nil || slices.Contains(last.Servers, host) || slices.Contains(connected, host) {
 			next.Servers = append(next.Servers, host)
 		}
 	}
+
 	next.Strangers = slices.Clone(last.Strangers)
 	switch {
 	case a.acking > atMost:
 		next.Strangers = append(next.Strangers, foreign...)
 	case a.acking <= atLeast:
-		next.Strangers = slices.DeleteFunc(next.Strangers, func(name string) bool { return slices.Contains(foreign, name) })
+		next.Strangers = slices.DeleteFunc(next.Strangers, func(name string) bool {
+			return slices.Contains(foreign, name)
+		})
 	}
+
 	slices.Sort(next.Strangers)
 	next.Strangers = slices.Compact(next.Strangers)
 	return next
@@ -117,19 +133,23 @@ func (l servers) nextAckers(last topology.Ackers, a audience) (next topology.Ack
 func (c *Cluster) observeAckers(ctx context.Context, p *server) (topology.Ackers, error) {
 	var last topology.Ackers
 	p.Record.Notes.Get(topology.AckersNote, &last)
+
 	a, err := p.readAudience(ctx)
 	if err != nil {
 		return last, err
 	}
+
 	for i, r := range a.readers { // a replica that init has yet to take over is no stranger
 		if !p.SemiSync && r.user != replicaAccount && c.servers.at(a.resolve(ctx, r.host)) != nil {
 			a.readers[i] = reader{r.id, replicaAccount, a.resolve(ctx, r.host)}
 		}
 	}
+
 	next := c.servers.nextAckers(last, a)
 	if len(next.Strangers) <= len(last.Strangers) {
 		return next, nil
 	}
+
 	// One of our replicas may have turned semi-sync on since its facts were read.
 	c.servers.usable().without(p).inParallel(func(s *server) { _ = s.refresh(ctx) }) // the error is in s.Err
 	return c.servers.nextAckers(last, a), nil
@@ -141,6 +161,7 @@ func (l servers) ackerProblems(p *server, a topology.Ackers) (list []Problem) {
 		list = problem(p.Name, "UNLISTED", "list it and reload the agents, or shut it out: "+init,
 			"accepts acknowledgements from %s, which drover.conf does not list, so a failover could lose commits", strings.Join(hosts, ", "))
 	}
+
 	if len(a.Strangers) > 0 {
 		variable := "rpl_semi_sync_slave_enabled"
 		if p.Session != nil {
@@ -149,5 +170,6 @@ func (l servers) ackerProblems(p *server, a topology.Ackers) (list []Problem) {
 		list = append(list, problem(p.Name, "STRANGER", "turn "+variable+" off there and restart its replication; if it is gone for good, "+init,
 			"has had acknowledgements from another replica (%s), so a failover could lose commits", strings.Join(a.Strangers, " or "))...)
 	}
+
 	return list
 }

@@ -10,10 +10,15 @@ import (
 )
 
 func TestNextAckers(t *testing.T) {
-	pair, three := []string{"192.0.2.1", "192.0.2.2"}, []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"}
-	db2, db3 := reader{user: replicaAccount, host: "192.0.2.2"}, reader{user: replicaAccount, host: "192.0.2.3"}
-	other, dump := reader{user: "repl", host: "192.0.2.9"}, reader{user: "root", host: "localhost"}
-	clean, marked := topology.Ackers{Servers: pair}, topology.Ackers{Servers: pair, Strangers: []string{"repl@192.0.2.9"}}
+	pair := []string{"192.0.2.1", "192.0.2.2"}
+	three := []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"}
+	db2 := reader{user: replicaAccount, host: "192.0.2.2"}
+	db3 := reader{user: replicaAccount, host: "192.0.2.3"}
+
+	other := reader{user: "repl", host: "192.0.2.9"}
+	dump := reader{user: "root", host: "localhost"}
+	clean := topology.Ackers{Servers: pair}
+	marked := topology.Ackers{Servers: pair, Strangers: []string{"repl@192.0.2.9"}}
 	for _, c := range []struct {
 		name     string
 		last     topology.Ackers
@@ -39,7 +44,9 @@ func TestNextAckers(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := healthy(2)
-			if l[1].Acking, l[1].Source.IO = true, "Yes"; c.silent {
+			l[1].Acking = true
+			l[1].Source.IO = "Yes"
+			if c.silent {
 				l[1].die()
 			}
 			if diff := cmp.Diff(topology.EncodeNote(c.want), topology.EncodeNote(l.nextAckers(c.last, c.audience))); diff != "" {

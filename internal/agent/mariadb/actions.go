@@ -21,25 +21,30 @@ func (p *pilot) act(ctx context.Context, a decide.Action, v *decide.View) error 
 		return err
 	}
 	defer c.Close()
+
 	switch a {
 	case decide.FailOver:
 		return p.failover(ctx, c, v)
 	case decide.Rejoin:
 		return p.rejoin(ctx, c, v)
 	}
+
 	// A silent server would delay the survey, and the arbiters' votes stand in for its answer.
 	c.servers.inParallel(func(s *server) {
 		if seen := v.Servers.At(s.Address.String()); seen.Err == nil {
 			c.probe(ctx, s)
 		}
 	})
+
 	locked := servers{c.self}.usable()
 	if a == decide.GoAlone || a == decide.Reopen {
 		locked = c.servers.usable()
 	}
+
 	if err := locked.lock(ctx, c.lockWait); err != nil {
 		return err
 	}
+
 	switch s := c.self; {
 	case s != c.servers.primary():
 	case a == decide.BeginTerm:
@@ -54,11 +59,17 @@ func (p *pilot) act(ctx context.Context, a decide.Action, v *decide.View) error 
 		p.report("ALONE", "%s has no replica, and commits alone with the cluster's consent", s.Name)
 		return nil
 	}
+
 	return errNotNeeded
 }
 
 func (p *pilot) report(state, format, server string, args ...any) {
-	p.emit(daemon.Event{State: state, Subject: server, Level: slog.LevelWarn, Message: fmt.Sprintf(format, append([]any{server}, args...)...)})
+	p.emit(daemon.Event{
+		State:   state,
+		Subject: server,
+		Level:   slog.LevelWarn,
+		Message: fmt.Sprintf(format, append([]any{server}, args...)...),
+	})
 }
 
 // aloneByVote lets the local primary commit without a replica, once the arbiters have agreed. All servers that answer
@@ -68,12 +79,15 @@ func (c *Cluster) aloneByVote(ctx context.Context) error {
 	if err := decide.Superseded(c.servers.states(), &p.State); err != nil {
 		return err
 	}
+
 	if err := c.voteAlone(ctx, p); err != nil {
 		return err
 	}
+
 	if err := c.servers.strandAhead(ctx, p); err != nil {
 		return err
 	}
+
 	return c.goAlone(ctx, p, false)
 }
 
@@ -92,26 +106,34 @@ func (p *pilot) failover(ctx context.Context, c *Cluster, v *decide.View) error 
 	if err := p.lease.acquire(ctx); err != nil {
 		return err
 	}
-	c.Unused, c.automatic = p.unused(), true
+
+	c.Unused = p.unused()
+	c.automatic = true
+
 	move, err := c.Failover(ctx, Operator{})
 	p.lease.release(ctx, store.State{})
 	if err != nil || !move.Changed {
 		p.stopwatch.SinceCommit = 0
 		return err
 	}
+
 	if move.From == move.To {
 		p.report("OPENED", "%s is still the primary, and takes writes again", move.To)
 		return nil
 	}
+
 	p.report("FAILOVER", "%s has taken over from %s, with every acknowledged commit", move.To, move.From)
 	if move.Warning != "" {
 		p.report("UNUSED", "%s is the primary, but %s", move.To, move.Warning)
 	}
 	if c.uncounted != nil {
-		p.report("UNCOUNTED", "%s can't record this failover, so only etcd counts it for failover_limit: %v", move.To, c.uncounted)
+		p.report("UNCOUNTED", "%s can't record this failover, so only etcd counts it for failover_limit: %v",
+			move.To, c.uncounted)
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
+
 	// This count holds whatever the machines' clocks say, and Drover 0.3.0 reads no other.
 	period, err := p.lease.store.Grant(ctx, p.config.FailoverLimit.Period)
 	if err == nil {
@@ -119,24 +141,29 @@ func (p *pilot) failover(ctx context.Context, c *Cluster, v *decide.View) error 
 		key := fmt.Sprint(p.quorum.Prefix(), recentKey, v.Servers.Latest().Epoch)
 		_, _ = p.lease.store.Commit(ctx, store.Txn{Put: map[string][]byte{key: []byte(move.To)}, Lease: period.ID()}) // the note counts it too
 	}
+
 	return nil
 }
 
-// rejoin makes the local server a replica, as the command does. It clones if the primary's logs don't reach back far enough.
+// rejoin makes the local server a replica, as the command does. It clones if the primary's logs
+// don't reach back far enough.
 func (p *pilot) rejoin(ctx context.Context, c *Cluster, v *decide.View) error {
 	done, err := c.config.lockRejoin(ctx, 0)
 	if err != nil {
 		return err
 	}
 	defer done()
+
 	c.probeAll(ctx)
 	if w := c.servers.writer(); w == nil || !decide.MustRejoin(&c.self.State, &w.State) {
 		return errNotNeeded
 	}
+
 	j, err := c.rejoin(ctx, false)
 	if (errors.Is(err, errNeedsClone) || errors.Is(err, errNotApplying)) && !j.Cloned {
 		j, err = c.rejoin(ctx, true)
 	}
+
 	if ctx.Err() == nil { // an agent that stops must not wait for that
 		err = c.undoAfter(ctx, err)
 	}
@@ -148,6 +175,7 @@ func (p *pilot) rejoin(ctx context.Context, c *Cluster, v *decide.View) error {
 	} else if j.Rescued != "" {
 		return rescuedError{err}
 	}
+
 	return err
 }
 

@@ -34,22 +34,43 @@ func (a *alarms) update(now time.Time, s *Status) {
 		if !known {
 			state.since = now
 		}
+
 		if state.reported == "" && now.Sub(state.since) >= alarmAfter {
 			state.reported = p.Text
-			a.emit(daemon.Event{State: p.Kind, Subject: p.Server, Level: slog.LevelError, Message: p.Text + "; " + p.Cure})
+			a.emit(daemon.Event{
+				State:   p.Kind,
+				Subject: p.Server,
+				Level:   slog.LevelError,
+				Message: p.Text + "; " + p.Cure,
+			})
 		}
+
 		open[key] = state
 	}
+
 	for key, state := range a.open {
 		if _, still := open[key]; !still && state.reported != "" {
-			a.emit(daemon.Event{State: "RESOLVED", Subject: key.server, Level: slog.LevelWarn, Message: "resolved: " + state.reported})
+			a.emit(daemon.Event{
+				State:   "RESOLVED",
+				Subject: key.server,
+				Level:   slog.LevelWarn,
+				Message: "resolved: " + state.reported,
+			})
 		}
 	}
+
 	a.open = open
+
 	if s.Writes != WritesStopped && s.Writes != WritesUnknown && s.Primary != a.primary {
 		if a.primary != "" {
-			a.emit(daemon.Event{State: "PRIMARY", Subject: s.Primary, Level: slog.LevelWarn, Message: s.Primary + " has replaced " + a.primary + " as the primary"})
+			a.emit(daemon.Event{
+				State:   "PRIMARY",
+				Subject: s.Primary,
+				Level:   slog.LevelWarn,
+				Message: s.Primary + " has replaced " + a.primary + " as the primary",
+			})
 		}
+
 		a.primary = s.Primary
 	}
 }

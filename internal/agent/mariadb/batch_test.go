@@ -15,6 +15,7 @@ func TestPollsTakeFewRoundTrips(t *testing.T) {
 		db, err := session.OpenPool("unix", s.config.Socket, heartbeatAccount, "")
 		must.NoError(t, err)
 		defer db.Close()
+
 		var h heart
 		var trips []int32
 		for range 2 {
@@ -25,6 +26,7 @@ func TestPollsTakeFewRoundTrips(t *testing.T) {
 				trips = append(trips, s.trips.Load())
 			}
 		}
+
 		return trips, nil
 	}, []scenario{
 		{"db2 of 3", "db2 may not beat", "[3 4 2 1]", ""},
@@ -46,8 +48,10 @@ func TestBatchAnswersOnlyWhatIsAsked(t *testing.T) {
 					columns = append(columns, r["free"]+r["locked"]+r["n"]+when(sqlconn.IsError(err, sqlconn.CodeLockWait), "refused"))
 				}
 			})
+
 			got = fmt.Sprint(when(got != nil, fmt.Sprint(got, " ")), s.trips.Load(), columns[1:])
 		}
+
 		return got, nil
 	}, []scenario{
 		{"db1 of 2", "db1 is being restored", "3 [0 0] 1 [0 0] 3 [1 0] 2 [1 0 0]", ""},

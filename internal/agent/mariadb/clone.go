@@ -113,11 +113,13 @@ func (mariaDB) parkLoadedEvents(ctx context.Context, s *server) error {
 	return s.Do(ctx, "disable the events", "UPDATE mysql.event SET status='SLAVESIDE_DISABLED' WHERE status='ENABLED'")
 }
 
-// whileUnlocked runs a long job without holding the local server's advisory lock, so that the job does not block a failover. The
-// server keeps replicating, and beside locks it again afterwards. If beside succeeds, p is still the primary, and its
-// commits don't wait for the local server's acknowledgement.
+// whileUnlocked runs a long job without holding the local server's advisory lock, so that the job
+// does not block a failover. The server keeps replicating, and beside locks it again afterwards. If
+// beside succeeds, p is still the primary, and its commits don't wait for the local server's
+// acknowledgement.
 func (c *Cluster) whileUnlocked(ctx context.Context, p *server, job func() error) error {
-	s, epoch := c.self, p.Record.Epoch
+	s := c.self
+	epoch := p.Record.Epoch
 	saved := s.extraGTIDs(s.sharedHistory(p))
 	unchanged := func() error {
 		now, err := c.needWriter(ctx)
@@ -129,29 +131,37 @@ func (c *Cluster) whileUnlocked(ctx context.Context, p *server, job func() error
 		case len(saved.Lacks(s.extraGTIDs(s.sharedHistory(p)))) > 0:
 			return fmt.Errorf("somebody has written on %s during the copy", s.Name)
 		}
+
 		return nil
 	}
+
 	if c.lastReplica(p) && !c.soleWitness(p) { // writes are waiting already, and may hold table locks
 		if err := c.commitAloneMeanwhile(ctx, p); err != nil {
 			return err
 		}
 	}
+
 	if err := s.unlock(ctx); err != nil {
 		return err
 	}
+
 	if err := job(); err != nil {
 		return err
 	}
+
 	c.probeAll(ctx)
 	if err := c.lockSelf(ctx); err != nil {
 		return err
 	}
+
 	if err := unchanged(); err != nil || !c.lastReplica(p) {
 		return err
 	}
+
 	if err := c.commitAloneMeanwhile(ctx, p); err != nil {
 		return err
 	}
+
 	return unchanged()
 }
 
@@ -159,14 +169,17 @@ func (s *server) forgetHistory(ctx context.Context) error {
 	if err := s.detach(ctx); err != nil {
 		return err
 	}
+
 	// RESET MASTER fails while a client, such as a backup, reads the log.
 	readers, err := s.Column(ctx, "id", "SELECT id FROM information_schema.processlist WHERE command LIKE 'Binlog%'")
 	if err != nil {
 		return err
 	}
+
 	for _, id := range readers {
 		_ = s.Exec(ctx, "KILL CONNECTION "+id) // it may have left by itself
 	}
+
 	return s.writeLocal(ctx, "reset the binary log", s.Spell("CREATE DATABASE IF NOT EXISTS "+session.CloningMark+"; SET GLOBAL rpl_semi_sync_master_enabled=0; RESET MASTER"))
 }
 
@@ -175,8 +188,9 @@ func (mariaDB) setHistory(ctx context.Context, s *server, history, position gtid
 		history.UpTo(position).String(), position.String())
 }
 
-// checkClone returns an error if copying the primary p to the local server would fail, or would block p's commits because no
-// other replica acknowledges them. The result upgrade reports whether the copy needs mariadb-upgrade.
+// checkClone returns an error if copying the primary p to the local server would fail, or would
+// block p's commits because no other replica acknowledges them. The result upgrade reports whether
+// the copy needs mariadb-upgrade.
 func (c *Cluster) checkClone(ctx context.Context, p *server) (upgrade bool, err error) {
 	s := c.self
 
@@ -210,9 +224,9 @@ func (c *Cluster) openMemoryTables(ctx context.Context) error {
 	return c.self.refresh(ctx)
 }
 
-// lostMemoryRows reports whether replication has failed on a server that has MEMORY tables. A restart empties those tables,
-// and MariaDB logs that locally, under the sequence number of the primary's next transaction. Starting replication again
-// would skip that transaction.
+// lostMemoryRows reports whether replication has failed on a server that has MEMORY tables. A
+// restart empties those tables, and MariaDB logs that locally, under the sequence number of the
+// primary's next transaction. Starting replication again would skip that transaction.
 func (s *server) lostMemoryRows(ctx context.Context) (bool, error) {
 	if s.Source.Applying || s.Source.SQLError == "" {
 		return false, nil
@@ -224,8 +238,9 @@ func (s *server) lostMemoryRows(ctx context.Context) (bool, error) {
 const memoryTables = `SELECT CONCAT(table_schema, '.', table_name) name FROM information_schema.tables
 	WHERE engine='MEMORY' AND table_schema ` + session.UserSchemas
 
-// prepareClone gives the local server a new UUID if another server may have transactions that it is about to lose. MySQL
-// would use their GTIDs again, and the other server would skip the new transactions without an error.
+// prepareClone gives the local server a new UUID if another server may have transactions that it is
+// about to lose. MySQL would use their GTIDs again, and the other server would skip the new
+// transactions without an error.
 func (mySQL) prepareClone(ctx context.Context, c *Cluster, position gtid.List) error {
 	s := c.self
 	lost := s.Written(position.Lacks(s.History))
@@ -236,13 +251,16 @@ func (mySQL) prepareClone(ctx context.Context, c *Cluster, position gtid.List) e
 		if err != nil {
 			return err
 		}
+
 		if err := os.Remove(filepath.Join(r["folder"], "auto.cnf")); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return fmt.Errorf("give %s a new server_uuid: %w", s.Name, err)
 		}
+
 		if err := c.restart(ctx); err != nil {
 			return err
 		}
 	}
+
 	// A dump creates its events enabled.
 	return s.Do(ctx, "stop the event scheduler", "SET GLOBAL event_scheduler=IF(@@event_scheduler='ON', 'OFF', @@event_scheduler)")
 }

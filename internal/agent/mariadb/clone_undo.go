@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// undoClone loads the old data again if a clone has failed or was killed. It returns the outcome as a clause, or "" if there
-// was nothing to undo. The caller must hold lockRejoin.
+// undoClone loads the old data again if a clone has failed or was killed. It returns the outcome as
+// a clause, or "" if there was nothing to undo. The caller must hold lockRejoin.
 func (c *Cluster) undoClone(ctx context.Context) (string, error) {
 	if !c.journal().Exists() {
 		// A clone that has ended before it wrote the journal may have left a dump of the old data.
@@ -58,11 +58,13 @@ func (c *Cluster) undoClone(ctx context.Context) (string, error) {
 	return outcome, nil
 }
 
-// undoAfter undoes an unfinished clone after a command has failed or was interrupted. It returns cause, with the outcome appended.
+// undoAfter undoes an unfinished clone after a command has failed or was interrupted. It returns
+// cause, with the outcome appended.
 func (c *Cluster) undoAfter(ctx context.Context, cause error) error {
 	if cause == nil {
 		return nil
 	}
+
 	switch outcome, err := c.undoClone(context.WithoutCancel(ctx)); {
 	case err != nil:
 		return fmt.Errorf("%w; loading the old data failed too: %w", cause, err)

@@ -48,9 +48,11 @@ func Open(config Config, meter *progress.Meter) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if c.secret, err = readSecret(config.SecretFile); err != nil {
 		return nil, err
 	}
+
 	return c, nil
 }
 
@@ -61,6 +63,7 @@ func newCluster(config Config, meter *progress.Meter) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	c := &Cluster{config: config, meter: meter, lockWait: lockWait}
 	for _, m := range config.Members {
 		s := newServer(m)
@@ -69,6 +72,7 @@ func newCluster(config Config, meter *progress.Meter) (*Cluster, error) {
 		}
 		c.servers = append(c.servers, s)
 	}
+
 	return c, nil
 }
 
@@ -80,24 +84,30 @@ func (c *Cluster) Close() {
 	c.closeQuorum()
 }
 
-// markDown closes the SQL session with s and forgets the server's state. The server then counts as down, with the given error.
+// markDown closes the SQL session with s and forgets the server's state. The server then counts as
+// down, with the given error.
 func (s *server) markDown(why error) {
 	if s.Session != nil {
 		s.Close()
 	}
-	s.Facts, s.Err, s.LoginErr = topology.Facts{}, why, nil
+	s.Facts = topology.Facts{}
+	s.Err = why
+	s.LoginErr = nil
 }
 
 func (c *Cluster) connect(ctx context.Context, s *server) error {
 	ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 	defer cancel()
+
 	conn, err := c.login(ctx, s.Member)
 	if err != nil {
 		return session.MarkRefusal(err)
 	}
+
 	conn.ServerName = s.Name
 	s.Session = conn
 	s.dialect = chooseDialect(conn.Version.Flavor)
+
 	return nil
 }
 
@@ -109,20 +119,23 @@ func (c *Cluster) login(ctx context.Context, m Member) (*session.Session, error)
 		address := netip.AddrPortFrom(m.Address, uint16(c.config.AdminPort)).String()
 		return session.Dial(ctx, "tcp", address, adminAccount, c.secret.password(adminAccount))
 	}
+
 	if m != c.self.Member {
 		return atAdminPort()
 	}
+
 	s, _, err := c.config.dialLocal(ctx)
 	if sqlconn.IsError(err, sqlconn.CodeTooManyConnections) {
 		if s, err := atAdminPort(); err == nil {
 			return s, nil
 		}
 	}
+
 	return s, err
 }
 
-// withSession runs job in a second session with s. So if a commit hangs in job, the first session can still end and release the
-// server's advisory lock.
+// withSession runs job in a second session with s. So if a commit hangs in job, the first session
+// can still end and release the server's advisory lock.
 func (c *Cluster) withSession(ctx context.Context, s *server, job func(*server) error) error {
 	second, err := c.connectAgain(ctx, s)
 	if err != nil {
@@ -148,7 +161,8 @@ func (c *Cluster) connectAgain(ctx context.Context, s *server) (*server, error) 
 	return second, nil
 }
 
-// probe rereads the state of the server s (s.Facts), and reconnects if its session has failed. An error is left in s.Err.
+// probe rereads the state of the server s (s.Facts), and reconnects if its session has failed. An
+// error is left in s.Err.
 func (c *Cluster) probe(ctx context.Context, s *server) {
 	if s.refresh(ctx) != nil {
 		s.markDown(s.Err)
@@ -170,10 +184,12 @@ func (c *Cluster) needSelf() error {
 		return err
 	}
 	if sqlconn.IsError(err, sqlconn.CodeTooManyConnections) {
-		return fmt.Errorf("clients use up max_connections, and Drover can't log in on port %d: close some connections", c.config.AdminPort)
+		return fmt.Errorf("clients use up max_connections, and Drover can't log in on port %d: close some connections",
+			c.config.AdminPort)
 	}
 	if session.IsRefusal(err) {
 		return c.refusalError(c.self, err)
 	}
+
 	return fmt.Errorf("can't reach %s at %s (%s): start it first", c.Flavor(), c.config.Socket, session.Brief(err))
 }

@@ -1,5 +1,6 @@
-// Package mariadb sets up a MariaDB or MySQL primary with its replicas, watches them, and moves the primary without losing a commit.
-// All state is in the servers themselves, so commands need no agent. docs/design/database.md explains why it is safe.
+// Package mariadb sets up a MariaDB or MySQL primary with its replicas, watches them, and moves the
+// primary without losing a commit. All state is in the servers themselves, so commands need no
+// agent. docs/design/database.md explains why it is safe.
 //
 // Terms used in this package:
 //   - A witness is a replica that has caught up and has semi-sync on, so it holds every commit that it has acknowledged.
@@ -66,8 +67,14 @@ func Kind() daemon.Kind {
 
 func defaults() Config {
 	return Config{
-		AdminPort: 3307, MaxLag: 30 * time.Second, Socket: "/run/mysqld/mysqld.sock", User: "root", SettingsFile: "/etc/mysql/mariadb.conf.d/90-drover.cnf",
-		SecretFile: "/etc/drover/mariadb.secret", RescueFolder: "/var/backups/drover-mariadb", Restart: []string{"systemctl", "restart", "mariadb"},
+		AdminPort:     3307,
+		MaxLag:        30 * time.Second,
+		Socket:        "/run/mysqld/mysqld.sock",
+		User:          "root",
+		SettingsFile:  "/etc/mysql/mariadb.conf.d/90-drover.cnf",
+		SecretFile:    "/etc/drover/mariadb.secret",
+		RescueFolder:  "/var/backups/drover-mariadb",
+		Restart:       []string{"systemctl", "restart", "mariadb"},
 		FailoverLimit: decide.Limit{Count: 3, Period: 30 * time.Minute},
 		DrainTimeout:  defaultDrainTimeout,
 	}
@@ -76,22 +83,46 @@ func defaults() Config {
 var keywords = keyword.Table[Config]{
 	{Name: "server", Repeats: true, Values: "NAME ADDRESS", Help: "a database server; one line for each, at least two", Read: readMember},
 	{Name: "vip", Repeats: true, Values: "ADDRESS", Help: "the writer or reader VIP, for direct routing; programs on this server reach it through the director; may be repeated", Read: readVIP},
-	either("failover", "manual", "auto", "auto: the agents replace a dead primary, and bring it back as a replica; needs a cluster", func(c *Config) *bool { return &c.AutoFailover }),
-	either("without_replica", "alone", "wait", "with failover auto: whether a primary whose last replica has died goes on alone, or writes wait", func(c *Config) *bool { return &c.NeverAlone }),
-	keyword.Of("failover_limit", "COUNT PERIOD", "at most this many automatic failovers in the period; default 3 30m", readLimit, func(c *Config) *decide.Limit { return &c.FailoverLimit }),
-	keyword.Number("admin_port", "PORT", "the server's second port, for replication and Drover; default 3307", 1, 65535, func(c *Config) *int { return &c.AdminPort }),
-	keyword.Duration("max_lag", "raise an alarm when a replica is further behind; default 30s", func(c *Config) *time.Duration { return &c.MaxLag }),
+	either("failover", "manual", "auto", "auto: the agents replace a dead primary, and bring it back as a replica; needs a cluster", func(c *Config) *bool {
+		return &c.AutoFailover
+	}),
+	either("without_replica", "alone", "wait", "with failover auto: whether a primary whose last replica has died goes on alone, or writes wait", func(c *Config) *bool {
+		return &c.NeverAlone
+	}),
+	keyword.Of("failover_limit", "COUNT PERIOD", "at most this many automatic failovers in the period; default 3 30m", readLimit, func(c *Config) *decide.Limit {
+		return &c.FailoverLimit
+	}),
+	keyword.Number("admin_port", "PORT", "the server's second port, for replication and Drover; default 3307", 1, 65535, func(c *Config) *int {
+		return &c.AdminPort
+	}),
+	keyword.Duration("max_lag", "raise an alarm when a replica is further behind; default 30s", func(c *Config) *time.Duration {
+		return &c.MaxLag
+	}),
 	keyword.Of("drain_timeout", "TIME", "how long a switchover lets open connections finish, while new ones wait; at most 10s; default 5s",
 		readDrainTimeout, func(c *Config) *time.Duration { return &c.DrainTimeout }),
-	keyword.Duration("verify_every", "how often the primary's agent compares the replicas with it, such as 24h; default never", func(c *Config) *time.Duration { return &c.VerifyEvery }),
+	keyword.Duration("verify_every", "how often the primary's agent compares the replicas with it, such as 24h; default never", func(c *Config) *time.Duration {
+		return &c.VerifyEvery
+	}),
 	{Name: "verify_skip", Repeats: true, Values: "PATTERN...", Help: "what verify and clones don't compare: DATABASE.NAME, a database's settings, or USER@HOST; * matches any text; may be repeated", Read: readSkip},
 	file("socket", "where Drover logs in to the local server", func(c *Config) *string { return &c.Socket }),
-	keyword.Text("user", "NAME", "the account to log in with there; it needs all privileges; default root", func(c *Config) *string { return &c.User }),
-	keyword.Path("password_file", "a file that holds the account's password; default: none, then that in ~/.my.cnf or /etc/mysql/debian.cnf", func(c *Config) *string { return &c.PasswordFile }),
-	keyword.Path("defaults_file", "a client option file with user and password, instead of password_file", func(c *Config) *string { return &c.DefaultsFile }),
-	file("settings_file", "where init writes the server's settings (with MySQL, the default is in its package's folder)", func(c *Config) *string { return &c.SettingsFile }),
-	file("secret_file", "the secret that all servers share, for root alone", func(c *Config) *string { return &c.SecretFile }),
-	file("rescue_folder", "where rejoin saves rows that only this server has", func(c *Config) *string { return &c.RescueFolder }),
+	keyword.Text("user", "NAME", "the account to log in with there; it needs all privileges; default root", func(c *Config) *string {
+		return &c.User
+	}),
+	keyword.Path("password_file", "a file that holds the account's password; default: none, then that in ~/.my.cnf or /etc/mysql/debian.cnf", func(c *Config) *string {
+		return &c.PasswordFile
+	}),
+	keyword.Path("defaults_file", "a client option file with user and password, instead of password_file", func(c *Config) *string {
+		return &c.DefaultsFile
+	}),
+	file("settings_file", "where init writes the server's settings (with MySQL, the default is in its package's folder)", func(c *Config) *string {
+		return &c.SettingsFile
+	}),
+	file("secret_file", "the secret that all servers share, for root alone", func(c *Config) *string {
+		return &c.SecretFile
+	}),
+	file("rescue_folder", "where rejoin saves rows that only this server has", func(c *Config) *string {
+		return &c.RescueFolder
+	}),
 	keyword.Of("restart_command", "PROGRAM ARGUMENT...", "restarts the local server, or starts it; default systemctl restart mariadb, mysql or mysqld",
 		(*keyword.Line).Texts, func(c *Config) *[]string { return &c.Restart }),
 }
@@ -110,13 +141,16 @@ func readMember(c *Config, l *keyword.Line) error {
 	if !validName.MatchString(words[0]) {
 		return fmt.Errorf("%q: expected a name of letters, digits, dots and dashes", words[0])
 	}
+
 	a, err := netip.ParseAddr(words[1])
-	if a = a.Unmap(); err != nil || !a.IsGlobalUnicast() || a.Zone() != "" {
+	a = a.Unmap()
+	if err != nil || !a.IsGlobalUnicast() || a.Zone() != "" {
 		return fmt.Errorf("%q: expected the IP address at which the other servers reach it", words[1])
 	}
 	if slices.ContainsFunc(c.Members, func(m Member) bool { return m.Name == words[0] || m.Address == a }) {
 		return fmt.Errorf("%s %s: another server has that name or address", words[0], a)
 	}
+
 	c.Members = append(c.Members, Member{Name: words[0], Address: a})
 	return nil
 }
@@ -129,6 +163,7 @@ func readVIP(c *Config, l *keyword.Line) error {
 	if !a.IsGlobalUnicast() {
 		return fmt.Errorf("%s: expected a unicast address", a)
 	}
+
 	c.VIPs = append(c.VIPs, a.Unmap())
 	return nil
 }
@@ -142,6 +177,7 @@ func readSkip(c *Config, l *keyword.Line) error {
 		}
 		c.VerifySkip = append(c.VerifySkip, pattern)
 	}
+
 	return err
 }
 
@@ -152,11 +188,13 @@ func (c *Config) check() error {
 	if c.PasswordFile != "" && c.DefaultsFile != "" {
 		return errors.New("expected password_file or defaults_file, not both")
 	}
+
 	for _, m := range c.Members {
 		if slices.Contains(c.VIPs, m.Address) {
 			return fmt.Errorf("vip %s is the address of %s: expected an address of its own", m.Address, m.Name)
 		}
 	}
+
 	return nil
 }
 
@@ -166,6 +204,7 @@ func (c *Config) self() (Member, error) {
 	if err != nil {
 		return Member{}, fmt.Errorf("list this machine's addresses: %w", err)
 	}
+
 	var names []string
 	for _, m := range c.Members {
 		for _, a := range own {
@@ -175,5 +214,7 @@ func (c *Config) self() (Member, error) {
 		}
 		names = append(names, m.Name)
 	}
-	return Member{}, fmt.Errorf("this machine has the address of no database server: run this on one of %s", strings.Join(names, ", "))
+
+	return Member{}, fmt.Errorf("this machine has the address of no database server: run this on one of %s",
+		strings.Join(names, ", "))
 }

@@ -14,10 +14,16 @@ func readLimit(l *keyword.Line) (decide.Limit, error) {
 	if words, err := l.Texts(); err == nil && len(words) == 2 {
 		count, err1 := strconv.Atoi(words[0])
 		period, err2 := time.ParseDuration(words[1])
-		if err1 == nil && err2 == nil && count >= 1 && count <= 1000 && period >= 10*time.Second && period <= 7*24*time.Hour {
+		if err1 == nil &&
+			err2 == nil &&
+			count >= 1 &&
+			count <= 1000 &&
+			period >= 10*time.Second &&
+			period <= 7*24*time.Hour {
 			return decide.Limit{Count: count, Period: period}, nil
 		}
 	}
+
 	return decide.Limit{}, errors.New("expected a count from 1 to 1000 and a period from 10s to 168h, as in: failover_limit 3 30m")
 }
 

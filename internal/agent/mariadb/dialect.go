@@ -52,7 +52,8 @@ type replicaDialect interface {
 	changeSource(ctx context.Context, c *Cluster, s, primary *server) error
 	// startApplier starts the SQL thread of s, unless changeSource has done that.
 	startApplier(ctx context.Context, s *server) error
-	// witnessStatement returns the statement that makes a replica a witness, or ends that. It does not stop acknowledgements.
+	// witnessStatement returns the statement that makes a replica a witness, or ends that. It does
+	// not stop acknowledgements.
 	witnessStatement(on bool) string
 	// resumeRelayLog starts the SQL thread of s, whose threads are both stopped, and keeps the relay log.
 	resumeRelayLog(ctx context.Context, s *server) error
@@ -72,8 +73,9 @@ type binlogDialect interface {
 	saveTail(ctx context.Context, c *Cluster, t tail, w io.Writer) error
 	// rewind removes t, which holds only heartbeats, from the history of s. history is the primary's.
 	rewind(ctx context.Context, s *server, t tail, history gtid.List) error
-	// findUpkeep describes the errant transactions of s if all are maintenance statements, and otherwise returns nil. With a
-	// primary p, those are the transactions that p lacks. A mark, which may be zero, shortens the search.
+	// findUpkeep describes the errant transactions of s if all are maintenance statements, and
+	// otherwise returns nil. With a primary p, those are the transactions that p lacks. A mark,
+	// which may be zero, shortens the search.
 	findUpkeep(ctx context.Context, s, p *server, mark logMark) *upkeep
 	// forgetUpkeep removes u from the history of the locked replica s, and keeps its relay log.
 	forgetUpkeep(ctx context.Context, s *server, u *upkeep) error
@@ -134,5 +136,6 @@ func (c *Cluster) refuseMixed() (err error) {
 			s.markDown(err)
 		}
 	}
+
 	return err
 }

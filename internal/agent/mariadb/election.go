@@ -21,8 +21,9 @@ type Operator struct {
 	AcceptLoss bool
 }
 
-// Elect returns the candidate that the operator named (o.To), or the best one if none was named. It returns a *LossError if
-// promoting that server could lose acknowledged commits, unless o.AcceptLoss is set.
+// Elect returns the candidate that the operator named (o.To), or the best one if none was named. It
+// returns a *LossError if promoting that server could lose acknowledged commits, unless
+// o.AcceptLoss is set.
 func (o Operator) Elect(_ context.Context, candidates []decide.Candidate) (string, error) {
 	i := slices.IndexFunc(candidates, func(c decide.Candidate) bool { return o.To == "" || c.Name == o.To })
 	if i < 0 {
@@ -31,6 +32,7 @@ func (o Operator) Elect(_ context.Context, candidates []decide.Candidate) (strin
 	if len(candidates[i].Risks) > 0 && !o.AcceptLoss {
 		return "", &LossError{candidates[i]}
 	}
+
 	return candidates[i].Name, nil
 }
 

@@ -21,9 +21,10 @@ const (
 	eventParked   = "SLAVESIDE_DISABLED"
 )
 
-// A schedule says whether the primary's event scheduler is on, and which events are enabled. It is stored in the replicated
-// table drover.notes, because a replica sets every event that it receives to SLAVESIDE_DISABLED ("parked"). While a primary
-// is writable, Drover copies its state to the schedule. When a primary becomes writable, Drover applies the schedule to it.
+// A schedule says whether the primary's event scheduler is on, and which events are enabled. It is
+// stored in the replicated table drover.notes, because a replica sets every event that it receives
+// to SLAVESIDE_DISABLED ("parked"). While a primary is writable, Drover copies its state to the
+// schedule. When a primary becomes writable, Drover applies the schedule to it.
 type schedule struct {
 	On       bool     `json:"on"`
 	Enabled  []string `json:"enabled,omitempty"`
@@ -38,12 +39,14 @@ type events struct {
 
 func (s *server) readEvents(ctx context.Context) (e events, err error) {
 	r, err := s.One(ctx, "SELECT @@event_scheduler scheduler")
-	if e.scheduler = r["scheduler"]; err == nil {
+	e.scheduler = r["scheduler"]
+	if err == nil {
 		err = s.Each(ctx, func(r sqlconn.Row) { e.rows = append(e.rows, r) }, s.dialect.listEvents())
 	}
 	if err != nil {
 		return e, fmt.Errorf("%s: list its events: %w", s.Name, err)
 	}
+
 	return e, nil
 }
 
@@ -68,36 +71,50 @@ func (s *server) schedule() (last schedule) {
 	return last
 }
 
-// nextSchedule returns the state of the event scheduler and its events (e) in the form that the writable primary s stores in
-// drover.notes. It also reports whether that differs from what is stored.
+// nextSchedule returns the state of the event scheduler and its events (e) in the form that the
+// writable primary s stores in drover.notes. It also reports whether that differs from what is
+// stored.
 func (s *server) nextSchedule(e events) (next schedule, changed bool) {
 	last := s.schedule()
-	next = schedule{On: e.scheduler == "ON" || e.scheduler == "DISABLED" && last.On, Enabled: e.named(eventEnabled), Disabled: e.named(eventDisabled)}
+	next = schedule{
+		On:       e.scheduler == "ON" || e.scheduler == "DISABLED" && last.On,
+		Enabled:  e.named(eventEnabled),
+		Disabled: e.named(eventDisabled),
+	}
+
 	return next, topology.EncodeNote(next) != topology.EncodeNote(last)
 }
 
-// noteEvents stores the state of the primary p's event scheduler and events in drover.notes, if it has changed. p must be
-// locked, and must have been writable until this call.
+// noteEvents stores the state of the primary p's event scheduler and events in drover.notes, if it
+// has changed. p must be locked, and must have been writable until this call.
 func (c *Cluster) noteEvents(ctx context.Context, p *server) error {
 	e, err := p.readEvents(ctx)
 	if err != nil {
 		return err
 	}
+
 	if next, changed := p.nextSchedule(e); changed {
 		return c.writeNote(ctx, p, topology.EventsNote, next)
 	}
+
 	return nil
 }
 
 // setEvent changes an event's status on this server only. ALTER EVENT would also replace the event's definer and
 // character set with the session's, so setEvent preserves them.
 func (s *server) setEvent(ctx context.Context, e sqlconn.Row, status string) error {
-	clause := map[string]string{eventEnabled: "ENABLE", eventDisabled: "DISABLE", eventParked: "DISABLE ON SLAVE"}[status]
+	clause := map[string]string{
+		eventEnabled:  "ENABLE",
+		eventDisabled: "DISABLE",
+		eventParked:   "DISABLE ON SLAVE",
+	}[status]
+
 	at := max(0, strings.LastIndexByte(e["definer"], '@'))
 	definer := sqlconn.QuoteName(e["definer"][:at])
 	if host := strings.TrimPrefix(e["definer"][at:], "@"); host != "" { // a role has none
 		definer += "@" + sqlconn.QuoteName(host)
 	}
+
 	return s.dialect.alterEvent(context.WithoutCancel(ctx), s, e, "ALTER DEFINER="+definer+" EVENT "+eventName(e)+" "+s.Spell(clause))
 }
 
@@ -119,18 +136,21 @@ func (s *server) parkEvents(ctx context.Context) error {
 			err = errors.Join(err, s.setEvent(ctx, r, eventParked))
 		}
 	}
+
 	return err
 }
 
-// adoptEvents sets the SLAVESIDE_DISABLED events of s to the status that the last primary stored in drover.notes, before s
-// becomes writable. It turns the scheduler off to change an event, and reports whether the caller must start the scheduler.
-// An event that can't be changed stays as it is, and drover mariadb status reports it.
+// adoptEvents sets the SLAVESIDE_DISABLED events of s to the status that the last primary stored in
+// drover.notes, before s becomes writable. It turns the scheduler off to change an event, and
+// reports whether the caller must start the scheduler. An event that can't be changed stays as it
+// is, and drover mariadb status reports it.
 func (s *server) adoptEvents(ctx context.Context) (start bool) {
 	want := s.schedule()
 	e, err := s.readEvents(ctx)
 	if err != nil || e.scheduler == "DISABLED" {
 		return false
 	}
+
 	for _, r := range e.rows {
 		status := eventEnabled
 		if slices.Contains(want.Disabled, eventName(r)) {
@@ -138,25 +158,30 @@ func (s *server) adoptEvents(ctx context.Context) (start bool) {
 		} else if !slices.Contains(want.Enabled, eventName(r)) {
 			continue
 		}
+
 		if r["status"] != eventParked {
 			continue
 		}
 		if e.scheduler == "ON" && s.Exec(ctx, "SET GLOBAL event_scheduler=OFF") == nil {
 			e.scheduler = "OFF"
 		}
+
 		_ = s.setEvent(ctx, r, status)
 	}
+
 	return want.On && e.scheduler != "ON"
 }
 
-// stopEvents stops the event scheduler of a primary p that has just become read-only, and waits for running events. If p was
-// writable before (wasOpen), it first stores the state of the scheduler and its events in drover.notes.
+// stopEvents stops the event scheduler of a primary p that has just become read-only, and waits for
+// running events. If p was writable before (wasOpen), it first stores the state of the scheduler
+// and its events in drover.notes.
 func (c *Cluster) stopEvents(ctx context.Context, p *server, wasOpen bool) error {
 	if wasOpen {
 		if err := c.noteEvents(ctx, p); err != nil {
 			return err
 		}
 	}
+
 	r, err := p.One(ctx, "SELECT @@event_scheduler scheduler")
 	if err == nil && r["scheduler"] == "ON" {
 		err = p.Do(ctx, "stop the event scheduler", "SET GLOBAL event_scheduler=OFF")
@@ -164,6 +189,7 @@ func (c *Cluster) stopEvents(ctx context.Context, p *server, wasOpen bool) error
 	if err != nil {
 		return err
 	}
+
 	return p.awaitEvents(ctx, commitLimit)
 }
 
@@ -179,6 +205,7 @@ func (s *server) awaitEvents(ctx context.Context, limit time.Duration) error {
 	if errors.Is(err, session.ErrTooSlow) {
 		return errEventRuns
 	}
+
 	return err
 }
 
@@ -190,6 +217,7 @@ func (e events) problems(p *server) []Problem {
 		return problem(p.Name, "EVENTS", "for each, run there: ALTER DEFINER=... EVENT ... ENABLE (or DISABLE)",
 			"does not run events that it got as a replica: %s", strings.Join(parked[:min(len(parked), 5)], ", "))
 	}
+
 	return nil
 }
 
@@ -202,10 +230,12 @@ func (c *Cluster) guardScheduler(used bool) error {
 	if err != nil || strings.Contains(string(old), schedulerOption) == used {
 		return err
 	}
+
 	text := strings.Replace(string(old), schedulerOption, "", 1)
 	if used {
 		text += schedulerOption
 	}
+
 	return writeText(c.config.SettingsFile, 0o644, text)
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
-// checkLimit fails if promoting next would be one automatic failover too many. next must have applied its relay log, which
-// may hold a count that the agent had not seen when it decided.
+// checkLimit fails if promoting next would be one automatic failover too many. next must have
+// applied its relay log, which may hold a count that the agent had not seen when it decided.
 func (c *Cluster) checkLimit(next *server) error {
 	if !c.automatic || next.Name == c.servers.latest().Name {
 		return nil
@@ -18,18 +18,21 @@ func (c *Cluster) checkLimit(next *server) error {
 	return limit.Check(len(next.Record.RecentFailovers(limit.Period)))
 }
 
-// countFailover adds an automatic move to the note on the new primary p. It comes before p's first term, so each replica
-// that may replace p has the note.
+// countFailover adds an automatic move to the note on the new primary p. It comes before p's first
+// term, so each replica that may replace p has the note.
 func (c *Cluster) countFailover(ctx context.Context, p *server, move Move) error {
 	if !c.automatic || move.From == move.To {
 		return nil
 	}
+
 	if err := p.refresh(ctx); err != nil {
 		return err
 	}
+
 	if !p.canCommit() {
 		return errors.New("no replica acknowledges its commits")
 	}
+
 	this := topology.PastFailover{At: time.Now().UnixMilli(), Heartbeat: p.Record.Heartbeat.Milliseconds()}
 	return c.writeNote(ctx, p, topology.FailoversNote, append(p.Record.RecentFailovers(c.config.FailoverLimit.Period), this))
 }

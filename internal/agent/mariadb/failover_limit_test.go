@@ -22,6 +22,7 @@ func failedOver(n int) func(*mock) {
 
 func TestFailoverLimitNeedsNoEtcd(t *testing.T) {
 	const promoted = db2Alone + ", new epoch round 1 alone"
+
 	// count runs a command, and returns the count that an empty etcd leaves.
 	count := func(command func(context.Context, *site) (any, error)) func(context.Context, *site) (any, error) {
 		return func(ctx context.Context, s *site) (any, error) {
@@ -30,12 +31,14 @@ func TestFailoverLimitNeedsNoEtcd(t *testing.T) {
 			return s.quorum.view(&s.config, s.servers, s.self, store.State{}).RecentFailovers, err
 		}
 	}
+
 	play(t, count(steer(5*time.Second)), []scenario{
 		{"db2 of 2", "automatic, db1 dies, db2 counts 2", "3", promoted},
 		{"db2 of 2", "automatic, db1 dies, db2 counts 3", "3", ""},
 		{"db2 of 2", "automatic, db1 dies, db2 counts 3 at GET_LOCK", "3", "round 1 replace"},
 		{"db2 of 2", "automatic, db1 counts 3, db1 restarts", "3", db1Protected + ", new epoch round 2"},
 	})
+
 	play(t, count(func(ctx context.Context, s *site) (any, error) { return s.Failover(ctx, Operator{}) }), []scenario{
 		{"db2 of 2", "automatic, db1 dies, db2 counts 3", "3", promoted},
 	})

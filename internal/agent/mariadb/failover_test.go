@@ -50,6 +50,7 @@ func TestFailoverRefuses(t *testing.T) {
 		{"db2 of 2", "automatic, voted alone, db1 dies", "error: db1 may have committed alone", ""},
 		{"db2 of 2", "automatic, no quorum, db1 dies", "error: db1 may have committed alone", ""},
 	})
+
 	play(t, failover(Operator{To: "db3"}), []scenario{
 		{"db2 of 3", "db3 stalls, db1 commits, db1 dies", "error: db3 lacks 1 transaction that db2 has", ""},
 		{"db2 of 3", "db1 dies, db3 is writable", `error: "db3" is not a server that can take over`, ""},
@@ -98,6 +99,7 @@ func TestFailoverAvoidsAnUnusedServer(t *testing.T) {
 		{"db2 of 3", "db2 is unused, db3 stops receiving, db3 lags, db1 commits, db1 dies", "db1 to db2, replicas db3, left db1" + warned, db2Leads + " behind"},
 		{"db2 of 2", "db2 is unused, db1 dies", "db1 to db2, left db1" + warned, db2Alone},
 	})
+
 	play(t, failover(Operator{To: "db2"}), []scenario{
 		{"db2 of 3", "db2 is unused, db1 dies", "db1 to db2, replicas db3, left db1" + warned, db2Leads},
 	})

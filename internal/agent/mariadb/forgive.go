@@ -8,16 +8,18 @@ import (
 	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
-// forgetUpkeep removes errant maintenance statements (u), such as ANALYZE, from the GTID history of the replica s, which
-// takes a RESET MASTER. It then resumes applying. The relay log stays, and with it the commits that s has acknowledged. s
-// must be locked.
+// forgetUpkeep removes errant maintenance statements (u), such as ANALYZE, from the GTID history of
+// the replica s, which takes a RESET MASTER. It then resumes applying. The relay log stays, and
+// with it the commits that s has acknowledged. s must be locked.
 func (mariaDB) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 	ctx = context.WithoutCancel(ctx)
+
 	// With both threads stopped, START SLAVE would delete the relay log.
 	resume := s.Source.IO != "No" && (s.Source.Applying || s.Source.SQLError != "")
 	if err := s.Do(ctx, "stop applying", "STOP SLAVE SQL_THREAD"); err != nil {
 		return err
 	}
+
 	r, err := s.One(ctx, "SELECT @@gtid_binlog_state state")
 	if err == nil {
 		err = s.refresh(ctx)
@@ -28,12 +30,14 @@ func (mariaDB) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 		err = s.Do(ctx, "reset the binary log", "IF @@gtid_binlog_state=? THEN RESET MASTER; SET GLOBAL gtid_binlog_state=?; END IF",
 			r["state"], remaining.UpTo(gtid.Farthest(s.SlavePos, remaining)).String())
 	}
+
 	if resume {
 		_ = s.Exec(ctx, "START SLAVE SQL_THREAD") // status shows one that stays stopped
 	}
 	if err != nil {
 		return err
 	}
+
 	return s.refresh(ctx)
 }
 
@@ -55,14 +59,17 @@ func (l servers) awaitReplicas(ctx context.Context, s *server) {
 		return other.Source.Applying && !other.Broken() && other.Received().Behind(s.SlavePos) == 0
 	})
 	_ = session.Poll(ctx, pauseLimit, func() (bool, error) { // one that stays behind needs a clone if s is promoted
-		return !slices.ContainsFunc(behind, func(other *server) bool { return other.refresh(ctx) == nil && other.Applied.Behind(s.SlavePos) > 0 }), nil
+		return !slices.ContainsFunc(behind, func(other *server) bool {
+			return other.refresh(ctx) == nil && other.Applied.Behind(s.SlavePos) > 0
+		}), nil
 	})
 }
 
 // onlyUpkeep returns the maintenance statements of s if they are its only transactions that the primary p lacks, or
 // else nil.
 func (s *server) onlyUpkeep(ctx context.Context, p *server) *upkeep {
-	if own := s.extraGTIDs(s.sharedHistory(p)); len(own) == 0 || slices.ContainsFunc(own, func(g gtid.ID) bool { return !s.Wrote(g) }) {
+	own := s.extraGTIDs(s.sharedHistory(p))
+	if len(own) == 0 || slices.ContainsFunc(own, func(g gtid.ID) bool { return !s.Wrote(g) }) {
 		return nil
 	}
 	return s.dialect.findUpkeep(ctx, s, p, logMark{})
@@ -75,14 +82,16 @@ func (s *server) forgiveFor(ctx context.Context, p *server) error {
 	if u == nil {
 		return nil
 	}
+
 	if err := s.dialect.forgetUpkeep(ctx, s, u); err != nil {
 		return err
 	}
+
 	return p.refresh(ctx) // s applies again, and what it got since the last look at p would seem to be its own
 }
 
-// needLogsOf reports whether a working replica is behind a position that s has. If s reset its binary logs and were then
-// promoted, that replica could not follow s.
+// needLogsOf reports whether a working replica is behind a position that s has. If s reset its
+// binary logs and were then promoted, that replica could not follow s.
 func (l servers) needLogsOf(s *server, position gtid.List) bool {
 	return slices.ContainsFunc(l.usable().without(s), func(other *server) bool {
 		return other.Source.Running() && !other.Broken() && other.Applied.Behind(position) > 0
@@ -103,18 +112,24 @@ func (w *upkeepWatch) update(ctx context.Context, s *server) {
 		*w = upkeepWatch{}
 		return
 	}
+
 	if !s.Errant() {
 		s.Batch(ctx, &s.polls.mark, func(ctx context.Context) {
 			short, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 			defer cancel()
-			if r, err := s.One(short, s.Spell("SHOW MASTER STATUS")); err == nil && s.refresh(ctx) == nil && !s.Errant() {
+
+			r, err := s.One(short, s.Spell("SHOW MASTER STATUS"))
+			if err == nil && s.refresh(ctx) == nil && !s.Errant() {
 				*w = upkeepWatch{mark: logMark{r["File"], r.Uint("Position"), s.History}}
 			}
 		})
+
 		return
 	}
+
 	if position := s.ErrantGTIDs().String(); position != w.checked {
 		w.found = s.dialect.findUpkeep(ctx, s, nil, w.mark)
-		w.checked, w.reached = position, s.SlavePos
+		w.checked = position
+		w.reached = s.SlavePos
 	}
 }

@@ -29,12 +29,14 @@ func (c *Cluster) beat(ctx context.Context) {
 		return
 	}
 	defer db.Close()
+
 	// The heartbeat's account can't log in while clients use up max_connections.
 	spare, err := session.OpenPool("tcp", netip.AddrPortFrom(c.self.Address, uint16(c.config.AdminPort)).String(), adminAccount, c.secret.password(adminAccount))
 	if err != nil {
 		return
 	}
 	defer spare.Close()
+
 	var h heart
 	for last := time.Now(); sleep.For(ctx, beatEvery) == nil; {
 		passed := min(time.Since(last), 2*beatEvery) // a pause must not look like lag
@@ -54,19 +56,23 @@ func (h *heart) beat(ctx context.Context, db *sql.DB, passed time.Duration) (err
 			h.version = flavor.Version{}
 		}
 	}()
+
 	if h.version.Flavor == "" {
 		var version string
 		if err := db.QueryRowContext(ctx, "SELECT @@version").Scan(&version); err != nil {
 			return err
 		}
+
 		if h.version, err = session.ParseVersion(version); err != nil {
 			return err
 		}
 	}
+
 	var may bool
 	if err := db.QueryRowContext(ctx, session.Spell(h.version, mayBeat)).Scan(&may); err != nil || !may {
 		return err
 	}
+
 	_, err = db.ExecContext(ctx, session.Spell(h.version, "SET autocommit=1; "+advanceHeartbeat+" AND @@read_only IN ('0', 'OFF')"), passed.Milliseconds())
 	return err
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/drover-lvs/drover/internal/config/keyword"
 )
 
-// The user locks through which a switchover talks to the directors' writer checks (internal/net/checker). While a session
-// has holdLock, the directors make new connections wait. A check's session has its openLock until its director does so.
+// The user locks through which a switchover talks to the directors' writer checks
+// (internal/net/checker). While a session has holdLock, the directors make new connections wait. A
+// check's session has its openLock until its director does so.
 const (
 	holdLock = `'drover_hold'`
 	openLock = `CONCAT('drover_open_', id)`
@@ -34,21 +35,25 @@ func readDrainTimeout(l *keyword.Line) (time.Duration, error) {
 	return d, err
 }
 
-// holdClients has the directors make new connections to the primary s wait, and lets the open ones end for up to timeout.
-// The primary takes writes meanwhile. The hold lasts until release is called, also after an error, or until the session ends.
+// holdClients has the directors make new connections to the primary s wait, and lets the open ones
+// end for up to timeout. The primary takes writes meanwhile. The hold lasts until release is
+// called, also after an error, or until the session ends.
 func (s *server) holdClients(ctx context.Context, timeout time.Duration) (release func(), err error) {
 	release = func() { _ = s.Exec(context.WithoutCancel(ctx), "DO RELEASE_LOCK("+holdLock+")") } // or the session has ended
 	open := func() ([]string, error) {
 		return s.Column(ctx, "id", fmt.Sprintf("SELECT id FROM information_schema.processlist WHERE time <= %d AND IS_USED_LOCK(%s) = id",
 			int(confirmTimeout.Seconds()), openLock))
 	}
+
 	checks, err := open()
 	if err != nil || len(checks) == 0 { // without a director that holds them, new clients would keep coming
 		return release, err
 	}
+
 	if err := s.Do(ctx, "hold new connections", "DO GET_LOCK("+holdLock+", 0)"); err != nil {
 		return release, err
 	}
+
 	err = session.Poll(ctx, confirmTimeout, func() (bool, error) {
 		left, err := open()
 		return len(left) == 0, err
@@ -56,11 +61,13 @@ func (s *server) holdClients(ctx context.Context, timeout time.Duration) (releas
 	if err == nil || errors.Is(err, session.ErrTooSlow) {
 		err = s.awaitClients(ctx, timeout, checks)
 	}
+
 	return release, err
 }
 
-// awaitClients waits up to timeout for the applications' sessions to end. It ignores the sessions with the given IDs, and any
-// that has been idle for longer than timeout, such as the spare connections of a pool.
+// awaitClients waits up to timeout for the applications' sessions to end. It ignores the sessions
+// with the given IDs, and any that has been idle for longer than timeout, such as the spare
+// connections of a pool.
 func (s *server) awaitClients(ctx context.Context, timeout time.Duration, except []string) error {
 	err := session.Poll(ctx, timeout, func() (bool, error) {
 		ids, err := s.Column(ctx, "id", fmt.Sprintf(s.Spell("SELECT id FROM %s AND (command <> 'Sleep' OR time_ms <= %d)"), clients, timeout.Milliseconds()))
@@ -69,5 +76,6 @@ func (s *server) awaitClients(ctx context.Context, timeout time.Duration, except
 	if errors.Is(err, session.ErrTooSlow) {
 		return nil
 	}
+
 	return err
 }

@@ -31,38 +31,48 @@ func Init(ctx context.Context, config Config, o InitOptions, meter *progress.Met
 	}
 	defer c.Close()
 	defer func() { plan.Flavor = c.Flavor() }()
+
 	c.Notify = o.Notify
 	c.probe(ctx, c.self)
+
 	if err := c.lockSelf(ctx); err != nil {
 		return Plan{}, err
 	}
+
 	if o.Primary {
 		c.secret, err = readSecret(config.SecretFile)
 	} else {
 		c.secret, err = c.awaitSecret(ctx)
 	}
+
 	founding := errors.Is(err, errNoSecret) && o.Primary
 	if founding {
-		c.secret, err = newSecret(), nil
+		c.secret = newSecret()
+		err = nil
 	}
 	if err != nil {
 		return Plan{}, err
 	}
+
 	c.servers.without(c.self).inParallel(func(s *server) { c.probe(ctx, s) })
 	if err := c.refuseMixed(); err != nil {
 		return Plan{}, err
 	}
+
 	plan, err = c.plan(ctx, o, founding)
 	if err != nil || o.DryRun || plan.needsConsent && !o.Yes {
 		return plan, err
 	}
+
 	before, err := c.original(ctx)
 	if err != nil {
 		return plan, err
 	}
+
 	if err := c.carryOut(ctx, &plan, before); err != nil {
 		return plan, c.undoInit(context.WithoutCancel(ctx), before, err)
 	}
+
 	err = c.dismiss(ctx)
 	plan.Done = err == nil
 	return plan, err
@@ -74,25 +84,32 @@ func (c *Cluster) carryOut(ctx context.Context, plan *Plan, before *original) er
 			return err
 		}
 	}
+
 	if err := c.configure(ctx, plan, before); err != nil {
 		return err
 	}
+
 	if plan.restored {
 		return c.found(ctx)
 	}
 	if plan.Primary == plan.Server {
 		return c.lead(ctx)
 	}
+
 	done, err := c.config.lockRejoin(ctx, lockWait)
 	if err != nil {
 		return err
 	}
 	defer done()
+
 	j, err := c.join(ctx, plan.Clone)
 	unfinished := c.journal().Exists()
 	err = c.undoAfter(ctx, err)
+
 	undone := unfinished && c.self.Err == nil && !c.self.Cloning
-	plan.Rescued, before.replaced = j.Rescued, j.replaced && !undone
+	plan.Rescued = j.Rescued
+	before.replaced = j.replaced && !undone
+
 	return err
 }
 
@@ -102,44 +119,56 @@ func (c *Cluster) configure(ctx context.Context, plan *Plan, before *original) e
 	if err := os.MkdirAll(filepath.Dir(c.config.SecretFile), 0o755); err != nil {
 		return err
 	}
+
 	if err := writeText(c.config.SecretFile, 0o600, string(c.secret)+"\n"); err != nil {
 		return err
 	}
+
 	if err := writeText(c.config.CheckFile(), 0o600, c.secret.password(directorAccount)+"\n"); err != nil {
 		return err
 	}
+
 	if c.config.SettingsFile == secondOptionFile {
 		if err := os.MkdirAll(filepath.Dir(secondOptionFile), 0o755); err != nil {
 			return err
 		}
 	}
+
 	if err := writeText(c.config.SettingsFile, 0o644, optionFile(c.self.dialect, plan.settings)); err != nil {
 		return err
 	}
+
 	if before.socketOn {
 		if err := run(exec.CommandContext(ctx, c.config.Restart[0], "disable", "--now", socketUnit)); err != nil {
 			return err
 		}
 	}
+
 	if len(plan.Changes) > 0 {
 		if p := c.servers.writer(); p != nil && c.soleWitness(p) {
 			c.notify("Writes wait while %s restarts, because no other replica acknowledges them.", c.self.Name)
 		}
+
 		before.restarted = true
 		if err := c.restart(ctx); err != nil {
 			return err
 		}
+
 		now, err := c.self.settingsInForce(ctx)
 		if err != nil {
 			return err
 		}
+
 		if left := changes(now, plan.settings); len(left) > 0 {
-			return fmt.Errorf("%s is %q, expected %q: remove the option that overrides %s", left[0].Name, left[0].From, left[0].To, c.config.SettingsFile)
+			return fmt.Errorf("%s is %q, expected %q: remove the option that overrides %s",
+				left[0].Name, left[0].From, left[0].To, c.config.SettingsFile)
 		}
 	}
+
 	if err := c.checkPort(ctx); err != nil {
 		return fmt.Errorf("%w: check skip_networking and the firewall", err)
 	}
+
 	return c.self.dialect.createAccounts(ctx, c)
 }
 
@@ -155,6 +184,7 @@ func (c *Cluster) lead(ctx context.Context) error {
 		}
 		return c.reopen(ctx)
 	}
+
 	return c.found(ctx)
 }
 
@@ -167,17 +197,21 @@ func (c *Cluster) found(ctx context.Context) error {
 			return err
 		}
 	}
+
 	if err := s.openAsPrimary(ctx, topology.Alone); err != nil {
 		return err
 	}
+
 	if err := s.writeLogged(ctx, "create the database drover", createTables); err != nil {
 		return err
 	}
+
 	if twoWay { // as late as possible, because it can't be undone
 		if err := s.detach(ctx); err != nil {
 			return err
 		}
 	}
+
 	return s.claim(ctx, s.Record.Epoch, topology.Alone)
 }
 
@@ -186,8 +220,10 @@ func (c *Cluster) reopen(ctx context.Context) error {
 	if c.servers.primary() != c.self {
 		return fmt.Errorf("%s is no longer the primary: see drover mariadb status", c.self.Name)
 	}
+
 	if err := decide.MayReopen(c.servers.states(), &c.self.State); err != nil {
 		return fmt.Errorf("%s stays read-only: %w", c.self.Name, err)
 	}
+
 	return c.self.openAsPrimary(ctx, c.self.Record.Alone)
 }

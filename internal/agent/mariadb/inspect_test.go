@@ -33,16 +33,26 @@ func TestReplicaThatStandsStill(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := healthy(2)
-			cluster, p, r := &Cluster{servers: l, self: l[0]}, l[0], l[1]
-			p.Writable, p.SemiSync, r.Acking, r.Source.IO, r.Source.Applying = true, true, true, "Yes", true
+			cluster := &Cluster{servers: l, self: l[0]}
+			p := l[0]
+			r := l[1]
+
+			p.Writable = true
+			p.SemiSync = true
+			r.Acking = true
+			r.Source.IO = "Yes"
+			r.Source.Applying = true
 			c.before(p, r)
 			cluster.trackStalls(time.Unix(0, 0), p)
 			c.after(p, r)
 			cluster.trackStalls(time.Unix(0, 0).Add(stallLimit), p)
-			status, kinds := cluster.describe(true), []string{}
+
+			status := cluster.describe(true)
+			kinds := []string{}
 			for _, problem := range status.Problems {
 				kinds = append(kinds, problem.Kind)
 			}
+
 			if diff := cmp.Diff(c.want, fmt.Sprint(status.Writes, " ", kinds)); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}

@@ -21,7 +21,8 @@ const (
 	jobRetry    = 15 * time.Second // after a job's first failure; it doubles up to verifyRetry
 )
 
-// jobs is the agent's work that takes too long for a repair. Each job runs beside the agent's loop, in sessions of its own.
+// jobs is the agent's work that takes too long for a repair. Each job runs beside the agent's loop,
+// in sessions of its own.
 type jobs struct {
 	emit    func(daemon.Event)
 	started time.Time
@@ -42,22 +43,32 @@ func (j *jobs) startDue(ctx context.Context, c *Cluster) {
 	if c.self.Err == nil && c.journal().Exists() {
 		j.start(ctx, c, &j.undo, "undo its unfinished clone", j.undoClone)
 	}
-	p, before := c.servers.writer(), j.replicas
-	if j.replicas = map[string]*session.Session{}; p != c.self {
+
+	p := c.servers.writer()
+	before := j.replicas
+	j.replicas = map[string]*session.Session{}
+
+	if p != c.self {
 		return
 	}
+
 	for _, s := range c.servers.where(func(s *server) bool { return s.checkApplies(p) == nil }) {
-		if j.replicas[s.Name] = s.Session; before[s.Name] != s.Session { // it may have restarted
+		j.replicas[s.Name] = s.Session
+		if before[s.Name] != s.Session { // it may have restarted
 			j.memoryDue.Store(true)
 		}
 	}
+
 	if len(j.replicas) == 0 {
 		return
 	}
 	if j.memoryDue.Load() {
 		j.start(ctx, c, &j.memory, "compare its MEMORY tables", j.compareMemory)
 	}
-	if every, v := c.config.VerifyEvery, verifiedIn(&p.Record); every > 0 && time.Since(j.started) >= min(every, verifyDelay) && v.due(every) {
+
+	every := c.config.VerifyEvery
+	v := verifiedIn(&p.Record)
+	if every > 0 && time.Since(j.started) >= min(every, verifyDelay) && v.due(every) {
 		j.start(ctx, c, &j.verify, "compare its replicas", j.compareAll)
 	}
 }
@@ -73,9 +84,12 @@ func (j *jobs) start(ctx context.Context, from *Cluster, which *job, what string
 	if which.busy.Swap(true) {
 		return
 	}
-	config, name := from.config, from.self.Name
+
+	config := from.config
+	name := from.self.Name
 	j.running.Go(func() {
 		defer which.busy.Store(false)
+
 		c, err := Open(config, nil)
 		if err == nil {
 			err = work(ctx, c)
@@ -85,7 +99,14 @@ func (j *jobs) start(ctx context.Context, from *Cluster, which *job, what string
 			which.pause = 0
 			return
 		}
-		j.emit(daemon.Event{State: "FAILED", Subject: name, Level: slog.LevelWarn, Message: name + " can't " + what + ": " + oneLine(err)})
+
+		j.emit(daemon.Event{
+			State:   "FAILED",
+			Subject: name,
+			Level:   slog.LevelWarn,
+			Message: name + " can't " + what + ": " + oneLine(err),
+		})
+
 		which.pause = min(max(2*which.pause, jobRetry), verifyRetry)
 		_ = sleep.For(ctx, which.pause)
 	})
@@ -98,19 +119,29 @@ func (j *jobs) undoClone(ctx context.Context, c *Cluster) error {
 		return err
 	}
 	defer done()
+
 	outcome, err := c.undoClone(ctx)
 	if outcome != "" {
-		j.emit(daemon.Event{State: "UNDONE", Subject: c.self.Name, Level: slog.LevelWarn, Message: "a clone was interrupted; " + outcome})
+		j.emit(daemon.Event{
+			State:   "UNDONE",
+			Subject: c.self.Name,
+			Level:   slog.LevelWarn,
+			Message: "a clone was interrupted; " + outcome,
+		})
 	}
+
 	return err
 }
 
 // compareMemory finds the rows that a restart has taken from a replica.
 func (j *jobs) compareMemory(ctx context.Context, c *Cluster) error {
-	if c.probe(ctx, c.self); !c.self.Writable {
+	c.probe(ctx, c.self)
+	if !c.self.Writable {
 		return errPrimaryMoved
 	}
+
 	j.memoryDue.Store(false)
+
 	tables, err := c.self.Column(ctx, "name", memoryTables)
 	if len(tables) > 0 {
 		var result Comparison
@@ -120,28 +151,40 @@ func (j *jobs) compareMemory(ctx context.Context, c *Cluster) error {
 			err = errors.New(gap)
 		}
 	}
+
 	if err != nil {
 		j.memoryDue.Store(true)
 	}
+
 	return err
 }
 
 func (j *jobs) compareAll(ctx context.Context, c *Cluster) error {
 	c.probeAll(ctx)
-	p, epoch := c.self, c.self.Record.Epoch
+	p := c.self
+	epoch := c.self.Record.Epoch
+
 	if v := verifiedIn(&p.Record); p != c.servers.writer() || !v.due(c.config.VerifyEvery) { // the agent's view was older
 		return nil
 	}
+
 	result, err := c.Verify(ctx, VerifyOptions{Wait: DefaultVerifyWait})
 	if err != nil {
 		_ = c.updateVerified(ctx, p, epoch, func(v *verified) { v.finish(time.Now(), oneLine(err)) }) // the event has the cause
 		return err
 	}
+
 	if gap := result.gap(); gap != "" {
 		return errors.New(gap)
 	}
+
 	if result.Equal() { // a difference raises an alarm
-		j.emit(daemon.Event{State: "VERIFIED", Subject: p.Name, Message: fmt.Sprintf("the replicas of %s have the same data: %d rows", p.Name, result.Rows)})
+		j.emit(daemon.Event{
+			State:   "VERIFIED",
+			Subject: p.Name,
+			Message: fmt.Sprintf("the replicas of %s have the same data: %d rows", p.Name, result.Rows),
+		})
 	}
+
 	return nil
 }

@@ -30,23 +30,29 @@ func errSoleWitness(s *server, why error) error {
 	return fmt.Errorf("a clone would stop all writes, because only %s acknowledges them and %w: fix that, or see drover mariadb alone --help", s.Name, why)
 }
 
-// commitAloneMeanwhile lets the primary p commit without a replica until the local server has caught up. It calls Cluster.Alone
-// without force. If that refuses, commitAloneMeanwhile returns an error, unless p's commits are already waiting for a replica. It
-// releases the advisory locks of all servers, and then locks the local server again.
+// commitAloneMeanwhile lets the primary p commit without a replica until the local server has
+// caught up. It calls Cluster.Alone without force. If that refuses, commitAloneMeanwhile returns an
+// error, unless p's commits are already waiting for a replica. It releases the advisory locks of
+// all servers, and then locks the local server again.
 func (c *Cluster) commitAloneMeanwhile(ctx context.Context, p *server) error {
-	s, flowing := c.self, c.soleWitness(p)
+	s := c.self
+	flowing := c.soleWitness(p)
+
 	if err := s.unlock(ctx); err != nil { // locks are taken in order
 		return err
 	}
+
 	_, err := c.Alone(ctx, false)
 	if err == nil && c.servers.writer() == p {
 		err = p.markAlone(ctx, topology.Alone) // AlonePlanned would not end by itself
 	}
+
 	c.servers.usable().without(s).inParallel(func(other *server) {
 		if err := other.unlock(ctx); err != nil {
 			other.markDown(err)
 		}
 	})
+
 	switch {
 	case err == nil:
 		c.notify("%s has no other replica, so it commits alone until %s has caught up.", p.Name, s.Name)
@@ -55,5 +61,6 @@ func (c *Cluster) commitAloneMeanwhile(ctx context.Context, p *server) error {
 	default:
 		c.notify("Writes wait until %s has caught up, unless you run drover mariadb alone.", s.Name)
 	}
+
 	return c.lockSelf(ctx)
 }

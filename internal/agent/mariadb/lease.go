@@ -26,6 +26,7 @@ func (l *lease) valid(s store.State) bool {
 	if l.granted == nil {
 		return false
 	}
+
 	select {
 	case <-l.granted.Lost():
 		return false
@@ -34,12 +35,13 @@ func (l *lease) valid(s store.State) bool {
 	}
 }
 
-// acquire gets the lease if it is free, or resumes it if it has this server's name. It returns store.ErrChanged if another
-// agent has it.
+// acquire gets the lease if it is free, or resumes it if it has this server's name. It returns
+// store.ErrChanged if another agent has it.
 func (l *lease) acquire(ctx context.Context) error {
 	l.detach()
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
+
 	v, err := l.store.Get(ctx, l.key)
 	switch {
 	case err != nil:
@@ -47,21 +49,30 @@ func (l *lease) acquire(ctx context.Context) error {
 	case v.Version != 0 && string(v.Data) != l.name:
 		return store.ErrChanged
 	case v.Version != 0:
-		if l.granted, err = l.store.Resume(ctx, v.Lease); !errors.Is(err, store.ErrLeaseLost) {
+		l.granted, err = l.store.Resume(ctx, v.Lease)
+		if !errors.Is(err, store.ErrLeaseLost) {
 			l.version = v.Version
 			return err
 		}
 	}
+
 	granted, err := l.store.Grant(ctx, leaseTime)
 	if err != nil {
 		return err
 	}
-	s, err := l.store.Commit(ctx, store.Txn{If: map[string]store.Version{l.key: v.Version}, Put: map[string][]byte{l.key: []byte(l.name)}, Lease: granted.ID()})
+
+	s, err := l.store.Commit(ctx, store.Txn{
+		If:    map[string]store.Version{l.key: v.Version},
+		Put:   map[string][]byte{l.key: []byte(l.name)},
+		Lease: granted.ID(),
+	})
 	if err != nil {
 		granted.Detach()
 		return err
 	}
-	l.granted, l.version = granted, s.Version
+
+	l.granted = granted
+	l.version = s.Version
 	return nil
 }
 
@@ -70,12 +81,15 @@ func (l *lease) acquire(ctx context.Context) error {
 func (l *lease) release(ctx context.Context, s store.State) {
 	ctx, cancel := context.WithTimeout(ctx, leaseTime)
 	defer cancel()
+
 	if v := s.Find(l.key); l.granted == nil && s.Err == nil && string(v.Data) == l.name {
 		_ = store.Delete(ctx, l.store, l.key, v.Version)
 	}
+
 	if l.granted != nil && s.Err == nil {
 		_ = l.granted.Revoke(ctx)
 	}
+
 	l.detach()
 }
 

@@ -34,6 +34,7 @@ func (l servers) lock(ctx context.Context, wait time.Duration) error {
 			return fmt.Errorf("%s: %w", s.Name, errBusy)
 		}
 	}
+
 	l.inParallel(func(s *server) { _ = s.refresh(ctx) }) // the error is in s.Err
 	return ctx.Err()
 }
@@ -46,19 +47,24 @@ func (c *Cluster) lockAll(ctx context.Context) error {
 			return fmt.Errorf("%s: %w", s.Name, s.Err)
 		}
 	}
+
 	if err := c.checkPrimaryLogin(); err != nil {
 		return err
 	}
+
 	before := c.servers.latest().Epoch
 	if before == 0 {
 		return errors.New("no server that is set up answers: see drover mariadb status")
 	}
+
 	if err := c.servers.usable().lock(ctx, c.lockWait); err != nil {
 		return err
 	}
+
 	if now := c.servers.latest(); now.Epoch > before {
 		return fmt.Errorf("another command has just made %s the primary: see drover mariadb status", now.Name)
 	}
+
 	return c.checkPrimaryLogin()
 }
 
@@ -66,9 +72,11 @@ func (c *Cluster) lockSelf(ctx context.Context) error {
 	if err := c.needSelf(); err != nil {
 		return err
 	}
+
 	if err := (servers{c.self}).lock(ctx, lockWait); err != nil {
 		return err
 	}
+
 	return c.needSelf()
 }
 
@@ -76,13 +84,15 @@ func (s *server) unlock(ctx context.Context) error {
 	return s.Do(ctx, "unlock", "DO RELEASE_ALL_LOCKS()")
 }
 
-// lockRejoin keeps a command and the agent from rejoining at the same time, and returns the function that unlocks. MariaDB's
-// advisory lock can't do that, because a rejoin restarts the server. It returns errBusy after wait.
+// lockRejoin keeps a command and the agent from rejoining at the same time, and returns the
+// function that unlocks. MariaDB's advisory lock can't do that, because a rejoin restarts the
+// server. It returns errBusy after wait.
 func (c *Config) lockRejoin(ctx context.Context, wait time.Duration) (func(), error) {
 	f, err := os.Open(c.SecretFile)
 	if err != nil {
 		return nil, err
 	}
+
 	err = session.Poll(ctx, wait, func() (bool, error) {
 		return !errors.Is(unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB), unix.EWOULDBLOCK), nil
 	})
@@ -90,5 +100,6 @@ func (c *Config) lockRejoin(ctx context.Context, wait time.Duration) (func(), er
 		f.Close()
 		return nil, cmp.Or(ctx.Err(), errBusy)
 	}
+
 	return func() { f.Close() }, nil
 }

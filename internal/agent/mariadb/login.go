@@ -28,27 +28,35 @@ func (c *Config) dialLocal(ctx context.Context) (*session.Session, login, error)
 	if err != nil {
 		return nil, login{}, session.LoginError{Err: err}
 	}
+
 	s, err := session.Dial(ctx, "unix", c.Socket, l.user, l.password)
 	if !sqlconn.IsDenied(err) {
 		return s, l, err
 	}
+
 	if c.DefaultsFile != "" && l.password == "" {
-		return nil, l, session.LoginError{Err: fmt.Errorf("log in to %s at %s: %w: expected a line password= below [client] in %s", c.Flavor(), c.Socket, err, c.DefaultsFile)}
+		return nil, l, session.LoginError{Err: fmt.Errorf("log in to %s at %s: %w: expected a line password= below [client] in %s",
+			c.Flavor(), c.Socket, err, c.DefaultsFile)}
 	}
+
 	if file := cmp.Or(c.PasswordFile, c.DefaultsFile); file != "" {
-		return nil, l, session.LoginError{Err: fmt.Errorf("log in to %s at %s: %w: check the user, and the password in %s", c.Flavor(), c.Socket, err, file)}
+		return nil, l, session.LoginError{Err: fmt.Errorf("log in to %s at %s: %w: check the user, and the password in %s",
+			c.Flavor(), c.Socket, err, file)}
 	}
+
 	advice := fmt.Sprintf("put the password into %s, or set password_file", clientFiles()[0])
 	for i, file := range clientFiles() {
 		switch l, err := readLogin(ctx, file, c.User); {
 		case err == nil && l.password != "":
-			if s, err := session.Dial(ctx, "unix", c.Socket, l.user, l.password); err == nil || !sqlconn.IsDenied(err) && ctx.Err() == nil {
+			s, err := session.Dial(ctx, "unix", c.Socket, l.user, l.password)
+			if err == nil || !sqlconn.IsDenied(err) && ctx.Err() == nil {
 				return s, l, err
 			}
 		case err != nil && i == 0 && !errors.Is(err, os.ErrNotExist):
 			advice = err.Error()
 		}
 	}
+
 	return nil, l, session.LoginError{Err: fmt.Errorf("log in to %s at %s: %w: %s", c.Flavor(), c.Socket, err, advice)}
 }
 
@@ -69,6 +77,7 @@ func (c *Config) configuredLogin(ctx context.Context) (login, error) {
 		}
 		return login{c.User, password}, nil
 	}
+
 	return login{user: c.User}, nil
 }
 
@@ -81,6 +90,7 @@ func readLogin(ctx context.Context, file, defaultUser string) (login, error) {
 	if !info.Mode().IsRegular() {
 		return login{}, fmt.Errorf("%s is not a file: expected a client option file", file)
 	}
+
 	groups := []string{"client", "client-server", "client-mariadb", "mysql", "mariadb-client"}
 	options, err := readOptions(ctx, append([]string{"--defaults-file=" + file}, groups...)...)
 	if slices.Contains(options, "--password=*****") { // MySQL's program hides it, and MariaDB's has no --show
@@ -88,16 +98,19 @@ func readLogin(ctx context.Context, file, defaultUser string) (login, error) {
 			options = shown
 		}
 	}
+
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == 2 {
 		return login{}, fmt.Errorf("MariaDB can't read %s: expected options below [client], in UTF-8 without a byte-order mark", file)
 	} else if err != nil {
 		return login{}, fmt.Errorf("read %s: %w", file, err)
 	}
+
 	user, _ := lastOption(options, "user")
 	password, _ := lastOption(options, "password")
 	if user == "" && password == "" && info.Mode()&0o002 != 0 {
 		return login{}, fmt.Errorf("MariaDB ignores %s, because anyone may write to it: run chmod 600 on it", file)
 	}
+
 	return login{cmp.Or(user, defaultUser), password}, nil
 }
 
@@ -115,12 +128,16 @@ func (c *Cluster) clientOptions(ctx context.Context, s *server) (string, error) 
 		if err != nil {
 			return "", err
 		}
+
 		conn.Close()
-		l, where = local, "protocol=socket\nloose-ssl=0\nsocket="+optionValue(c.config.Socket)
+		l = local
+		where = "protocol=socket\nloose-ssl=0\nsocket=" + optionValue(c.config.Socket)
 	}
+
 	if s.Member == c.self.Member || !c.self.verifies(s) {
 		where += "\nloose-ssl-verify-server-cert=0"
 	}
+
 	return fmt.Sprintf("[client]\n%s\nuser=%s\npassword=%s\n", where, optionValue(l.user), optionValue(l.password)), nil
 }
 
@@ -130,14 +147,19 @@ func (c *Cluster) runClient(ctx context.Context, s *server, in io.Reader, out io
 	if err != nil {
 		return err
 	}
+
 	file, err := memoryFile(options)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
+
 	cmd := exec.CommandContext(ctx, program, slices.Concat([]string{"--defaults-file=/proc/self/fd/3"}, args)...)
 	cmd.Env = append(os.Environ(), "MYSQL_TEST_LOGIN_FILE=/nonexistent") // or ~/.mylogin.cnf would override the options
-	cmd.ExtraFiles, cmd.Stdin, cmd.Stdout = []*os.File{file}, in, out
+	cmd.ExtraFiles = []*os.File{file}
+	cmd.Stdin = in
+	cmd.Stdout = out
+
 	return run(cmd)
 }
 
@@ -148,13 +170,16 @@ func memoryFile(text string) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	f := os.NewFile(uintptr(fd), "login")
-	if err = f.Chmod(0o600); err == nil {
+	err = f.Chmod(0o600)
+	if err == nil {
 		_, err = f.WriteString(text)
 	}
 	if err != nil {
 		f.Close()
 		return nil, err
 	}
+
 	return f, nil
 }

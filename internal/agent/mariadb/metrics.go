@@ -32,14 +32,17 @@ func (p *part) Collect(all chan<- prometheus.Metric) {
 	oneIf := map[bool]float64{true: 1}
 	status := p.status.Load()
 	gauge(problemsMetric, float64(len(status.Problems)))
+
 	for _, w := range []Writes{WritesProtected, WritesUnproven, WritesAlone, WritesWaiting, WritesStopped, WritesUnknown} {
 		gauge(writesMetric, oneIf[status.Writes == w], string(w))
 	}
+
 	for _, s := range status.Servers {
 		gauge(upMetric, oneIf[s.Role != RoleDown], s.Name)
 		gauge(primaryMetric, oneIf[s.Role == RolePrimary], s.Name)
 		gauge(replicatingMetric, oneIf[s.Replicating], s.Name)
 		gauge(semiSyncMetric, oneIf[s.SemiSync], s.Name)
+
 		if s.Behind != nil {
 			gauge(behindMetric, float64(*s.Behind), s.Name)
 		}

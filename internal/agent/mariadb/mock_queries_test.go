@@ -55,11 +55,13 @@ func (m *mock) query(text string) (rows []sqlconn.Row) {
 	case has("BINLOG"):
 		return m.events(text)
 	}
+
 	for part, answer := range m.answers {
 		if has(part) {
 			return answer
 		}
 	}
+
 	return rows
 }
 
@@ -72,10 +74,12 @@ func (m *mock) events(query string) []sqlconn.Row {
 	case strings.HasSuffix(query, "LIMIT 3"):
 		return file[:min(3, len(file))]
 	}
+
 	file = slices.DeleteFunc(slices.Clone(file), func(event sqlconn.Row) bool { return event.Uint("Pos") < values.Uint("1") })
 	if strings.Contains(query, "GTID_POS") {
 		return file[:1]
 	}
+
 	return file
 }
 

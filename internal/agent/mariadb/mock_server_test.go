@@ -62,11 +62,13 @@ func (m *mock) commit(kind, info string) {
 	next := gtid.List{{Server: m.ID, Seq: m.Applied.LastSeq(0) + 1}}
 	m.log("Gtid", "GTID "+next.String())
 	m.log(kind, info)
-	m.History, m.Applied = append(next.Lacks(m.History), next...), next
+	m.History = append(next.Lacks(m.History), next...)
+	m.Applied = next
 }
 
 func (m *mock) beat() {
-	m.Record.Heartbeat, m.beatAt = m.Record.Heartbeat+beatEvery, time.Now()
+	m.Record.Heartbeat = m.Record.Heartbeat + beatEvery
+	m.beatAt = time.Now()
 	m.commit("Table_map", "table_id: 1 (drover.heartbeat)")
 }
 
@@ -74,7 +76,8 @@ func (m *mock) beat() {
 func (m *mock) insert() {
 	m.commit("Table_map", "table_id: 2 (shop.orders)")
 	m.log("Table_map", "table_id: 3 (shop.items)")
-	if m.Waiting = m.blocked(); !m.Waiting {
+	m.Waiting = m.blocked()
+	if !m.Waiting {
 		m.site.confirmed = m.Applied[0]
 	}
 }
@@ -96,19 +99,25 @@ func (m *mock) replicate() {
 	case p.down:
 		m.Source.IO = "Connecting"
 	case p.expired && m.SlavePos.Behind(p.SlavePos) > 0:
-		m.Source.IO, m.Source.IOErrno = "No", sqlconn.CodeBinlogGone
+		m.Source.IO = "No"
+		m.Source.IOErrno = sqlconn.CodeBinlogGone
 	case !m.stalled && m.Source.Received.Behind(p.Applied) > 0:
-		m.relay, m.Source.Received, p.Waiting = p.Facts, p.Applied, p.Waiting && !m.Acking
+		m.relay = p.Facts
+		m.Source.Received = p.Applied
+		p.Waiting = p.Waiting && !m.Acking
 		fallthrough
 	default:
-		m.Source.IO, m.Source.ID = "Yes", p.ID
+		m.Source.IO = "Yes"
+		m.Source.ID = p.ID
 	}
+
 	switch {
 	case !m.Source.Applying || m.lagging || m.SlavePos.Behind(m.Source.Received) == 0:
 	case m.Source.SQLError == "Duplicate entry":
 		m.Source.Applying = false
 	case m.SlavePos.Behind(m.Applied) > 0:
-		m.Source.Applying, m.Source.SQLError = false, "out-of-order sequence number"
+		m.Source.Applying = false
+		m.Source.SQLError = "out-of-order sequence number"
 	default:
 		m.History, m.Applied, m.SlavePos, m.Record, m.Source.SQLError = m.relay.History, m.relay.Applied, m.relay.Applied, m.relay.Record, ""
 	}
@@ -118,9 +127,12 @@ func (m *mock) start(receiver, applier bool) {
 	if m.Source.IO == "No" && !m.Source.Applying && m.Source.ByGTID {
 		m.Source.Received = m.SlavePos // the relay log is lost
 	}
+
 	if receiver && m.Source.IO == "No" {
-		m.Source.IO, m.Acking = "Connecting", m.Witness
+		m.Source.IO = "Connecting"
+		m.Acking = m.Witness
 	}
+
 	m.Source.Applying = m.Source.Applying || applier
 }
 
@@ -129,16 +141,21 @@ func (m *mock) String() string {
 	if m.down {
 		return m.Name + " down"
 	}
-	words, p := []string{m.Name}, m.site.at(m.Source.Host)
+
+	words := []string{m.Name}
+	p := m.site.at(m.Source.Host)
+
 	add := func(word string, holds bool) {
 		if holds {
 			words = append(words, word)
 		}
 	}
+
 	primary := p == nil && m.Record.ServerID == m.ID
 	if p != nil {
 		words = append(words, "follows", p.Name)
 	}
+
 	add("primary", primary)
 	add("detached", p == nil && !primary)
 	add("writable", m.Writable)
@@ -152,5 +169,6 @@ func (m *mock) String() string {
 	add("stranded", m.marked)
 	add("cloned", m.loaded)
 	add("behind", !m.History.Has(m.site.confirmed)) // on a writable primary, that commit is lost
+
 	return strings.Join(words, " ")
 }

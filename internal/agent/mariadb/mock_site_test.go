@@ -37,20 +37,30 @@ type site struct {
 	dumped    topology.Record // in the last dump
 }
 
-// isolate returns a configuration that reaches nothing of this machine. MariaDB's client programs succeed and do nothing.
+// isolate returns a configuration that reaches nothing of this machine. MariaDB's client programs
+// succeed and do nothing.
 func isolate(t *testing.T) Config {
-	folder, config := t.TempDir(), defaults()
+	folder := t.TempDir()
+	config := defaults()
+
 	for _, program := range []string{"mariadb", "mariadb-dump", "mariadb-binlog"} {
 		must.NoError(t, os.Symlink("/bin/true", filepath.Join(folder, program)))
 	}
+
 	t.Setenv("PATH", folder)
 	t.Setenv("DROVER_CLUSTER_DIR", folder)
 	port, err := net.Listen("tcp", "127.0.0.1:0") // for checkPort
 	must.NoError(t, err)
 	t.Cleanup(func() { port.Close() })
-	config.AdminPort, config.Restart = int(netip.MustParseAddrPort(port.Addr().String()).Port()), []string{"no-restart"}
-	config.Socket, config.SettingsFile, config.SecretFile, config.RescueFolder = folder+"/socket", folder+"/settings", folder+"/secret", folder
+
+	config.AdminPort = int(netip.MustParseAddrPort(port.Addr().String()).Port())
+	config.Restart = []string{"no-restart"}
+	config.Socket = folder + "/socket"
+	config.SettingsFile = folder + "/settings"
+	config.SecretFile = folder + "/secret"
+	config.RescueFolder = folder
 	must.NoError(t, os.WriteFile(config.SecretFile, []byte(newSecret()), 0o600))
+
 	return config
 }
 
@@ -59,40 +69,52 @@ func newSite(t *testing.T, config Config, layout string) *site {
 	var self, n int
 	_, err := fmt.Sscanf(layout, "db%d of %d", &self, &n)
 	must.NoError(t, err)
-	s, l := &site{t: t, confirmed: gtid.ID{Server: 1, Seq: 100}}, healthy(n)
+
+	s := &site{t: t, confirmed: gtid.ID{Server: 1, Seq: 100}}
+	l := healthy(n)
 	for i := range l { // only the local server has an address of this machine, 127.0.0.1
 		l[i].Address = netip.AddrFrom4([4]byte{127, 0, byte(i + 1 - self), 1})
 	}
+
 	var known topology.Ackers
 	for _, from := range l {
-		config.Members, known.Servers = append(config.Members, from.Member), append(known.Servers, from.Address.String())
+		config.Members = append(config.Members, from.Member)
+		known.Servers = append(known.Servers, from.Address.String())
 		s.mocks = append(s.mocks, &mock{Member: from.Member, Facts: from.Facts, site: s, beatAt: time.Now(), triggers: map[string]func(){}})
 	}
+
 	s.Cluster, err = Open(config, nil)
 	must.NoError(t, err)
 	t.Cleanup(s.Close)
 	t.Cleanup(s.journal().Remove)
+
 	for _, m := range s.mocks {
 		m.setUp(known)
 	}
+
 	for _, network := range []string{"tcp", "unix"} {
 		mysql.RegisterDialContext(network, s.dial)
 		t.Cleanup(func() { mysql.DeregisterDialContext(network) })
 	}
+
 	s.advance()
 	return s
 }
 
 func (m *mock) setUp(known topology.Ackers) {
-	if m.Writable, m.SemiSync = !m.Witness, !m.Witness; m.Witness {
+	m.Writable = !m.Witness
+	m.SemiSync = !m.Witness
+	if m.Witness {
 		m.follow(m.site.mocks[0])
 	}
+
 	m.note(topology.AckersNote, topology.EncodeNote(known))
 	m.log("Gtid_list", m.History.String())
 	m.variables = sqlconn.Row{"server_id": fmt.Sprint(m.ID), "log_bin_basename": "bin", "relay_log_basename": "relay", "skip_name_resolve": "ON"}
 	for _, s := range (mariaDB{}).settings(m.site.Cluster, m.variables) {
 		m.variables[s.name] = s.value
 	}
+
 	m.answers = map[string][]sqlconn.Row{
 		"@@version": result("version", "10.11.9-MariaDB"), "GET_LOCK": result("locked", 1), "IS_FREE_LOCK": result("free", 1),
 		"COUNT(*) n": result("n", 0), "schema_name name": result("name", "shop"),
@@ -118,8 +140,10 @@ func (s *site) dial(ctx context.Context, address string) (net.Conn, error) {
 	if !remote {
 		host = s.self.Name
 	}
+
 	s.mu.Lock()
 	m := s.at(host)
+
 	err := m.dialErr
 	s.mu.Unlock()
 	if errors.Is(err, context.DeadlineExceeded) {
@@ -128,6 +152,7 @@ func (s *site) dial(ctx context.Context, address string) (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	client, server := net.Pipe()
 	go sqltest.Serve(server, &s.trips, m.answer)
 	return client, nil
@@ -140,7 +165,9 @@ func (s *site) advance() {
 			m.replicate()
 		}
 	}
+
 	replicate()
+
 	for _, m := range s.mocks {
 		switch {
 		case m.down || !m.Writable || m.blocked():
@@ -150,5 +177,6 @@ func (s *site) advance() {
 			m.insert()
 		}
 	}
+
 	replicate()
 }

@@ -18,12 +18,14 @@ import (
 func (m *mock) answer(request string) (rows []sqlconn.Row, err error) {
 	m.site.mu.Lock()
 	defer m.site.mu.Unlock()
+
 	for part, fault := range m.triggers {
 		if strings.Contains(request, part) {
 			delete(m.triggers, part)
 			fault()
 		}
 	}
+
 	m.site.advance()
 	logged := strings.HasPrefix(request, "SET sql_log_bin=1")
 	switch {
@@ -40,12 +42,15 @@ func (m *mock) answer(request string) (rows []sqlconn.Row, err error) {
 	case logged && m.blocked():
 		return nil, io.EOF // as when the client gives up
 	}
+
 	for statement := range strings.SplitSeq(request, ";") {
 		m.execute(strings.TrimSpace(statement), logged)
 	}
+
 	if logged {
 		m.commit("Query", "UPDATE drover.state")
 	}
+
 	return nil, nil
 }
 
@@ -74,8 +79,10 @@ func (m *mock) execute(statement string, logged bool) {
 	case has("START SLAVE"):
 		m.start(!has("SQL_THREAD"), !has("IO_THREAD"))
 	case has("STOP SLAVE"):
-		if m.Source.Applying = m.Source.Applying && has("IO_THREAD"); !has("SQL_THREAD") {
-			m.Source.IO, m.Acking = "No", false
+		m.Source.Applying = m.Source.Applying && has("IO_THREAD")
+		if !has("SQL_THREAD") {
+			m.Source.IO = "No"
+			m.Acking = false
 		}
 	case has("RESET SLAVE"):
 		m.Source = topology.Source{}
@@ -85,11 +92,16 @@ func (m *mock) execute(statement string, logged bool) {
 	case has("CHANGE MASTER"):
 		m.Source = topology.Source{Host: values["0"], Port: int(values.Uint("1")), IO: "No", ByGTID: true}
 	case has("RESET MASTER"):
-		m.History, m.Applied, m.logs = nil, nil, [][]sqlconn.Row{nil}
+		m.History = nil
+		m.Applied = nil
+		m.logs = [][]sqlconn.Row{nil}
 	case has("REPLACE INTO drover.state"):
 		r := &m.Record
-		r.Epoch, r.Name, r.ServerID = values.Uint("2"), values["3"], uint32(values.Uint("4"))
-		r.Alone, r.Fork = topology.AloneMode(values.Uint("5")), set(m.site.t, values["6"])
+		r.Epoch = values.Uint("2")
+		r.Name = values["3"]
+		r.ServerID = uint32(values.Uint("4"))
+		r.Alone = topology.AloneMode(values.Uint("5"))
+		r.Fork = set(m.site.t, values["6"])
 	case has("UPDATE drover.state"):
 		m.Record.Alone = topology.AloneMode(values.Uint("0"))
 	case has("'stranded'") && !logged:
@@ -101,16 +113,20 @@ func (m *mock) execute(statement string, logged bool) {
 	case has(session.CloningMark):
 		m.Cloning = has("CREATE")
 	case has("DROP DATABASE"):
-		m.Record, m.marked, m.loaded = m.site.dumped, false, true
+		m.Record = m.site.dumped
+		m.marked = false
+		m.loaded = true
 	}
 }
 
 func (m *mock) assign(variable, value string) {
-	switch on := value == "1"; variable {
+	on := value == "1"
+	switch variable {
 	case "read_only":
 		m.Writable = !on
 	case "rpl_semi_sync_master_enabled":
-		m.SemiSync, m.Waiting = on, on && m.Waiting
+		m.SemiSync = on
+		m.Waiting = on && m.Waiting
 	case "rpl_semi_sync_slave_enabled":
 		m.Witness = on
 	case "gtid_slave_pos":

@@ -32,12 +32,16 @@ func newMonitor(m Member) *monitor {
 func (m *monitor) run(ctx context.Context, c *Cluster, changed func()) {
 	s := newServer(m.last.Member)
 	defer s.markDown(errNotConnected)
+
 	for ctx.Err() == nil {
 		m.set(func() { m.pendingSince = time.Now() })
 		c.probe(ctx, s)
+
 		m.set(func() {
-			m.last, m.pendingSince = server{State: topology.State{Member: s.Member, Facts: s.Facts, Err: s.Err}}, time.Time{}
+			m.last = server{State: topology.State{Member: s.Member, Facts: s.Facts, Err: s.Err}}
+			m.pendingSince = time.Time{}
 		})
+
 		changed()
 		m.waitForNextSample(ctx, s, s.Err == nil && s.Member == c.self.Member)
 	}
@@ -50,6 +54,7 @@ func (m *monitor) waitForNextSample(ctx context.Context, s *server, ping bool) {
 		if ping {
 			pings = sleep.Tick(pingEvery)
 		}
+
 		select {
 		case <-pings:
 			m.set(func() { m.pendingSince = time.Now() })
@@ -61,6 +66,7 @@ func (m *monitor) waitForNextSample(ctx context.Context, s *server, ping bool) {
 		case <-m.wake:
 		case <-ctx.Done():
 		}
+
 		return
 	}
 }
@@ -75,9 +81,11 @@ func (m *monitor) set(change func()) {
 func (m *monitor) sample() *server {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+
 	if !m.pendingSince.IsZero() && time.Since(m.pendingSince) > silentAfter {
 		m.last = server{State: topology.State{Member: m.last.Member, Err: context.DeadlineExceeded}}
 	}
+
 	return new(m.last)
 }
 

@@ -27,14 +27,18 @@ func (mySQL) readFacts(ctx context.Context, s *session.Session) (f topology.Fact
 	if err != nil {
 		return topology.Facts{}, err
 	}
+
 	received, err1 := gtid.Parse(r["Retrieved_Gtid_Set"])
-	if f.Source = newSource(r, received, r["Auto_Position"] == "1"); f.Source.IOErrno == errSourceBinlogGone {
+	f.Source = newSource(r, received, r["Auto_Position"] == "1")
+	if f.Source.IOErrno == errSourceBinlogGone {
 		f.Source.IOErrno = sqlconn.CodeBinlogGone
 	}
+
 	if strings.HasPrefix(f.Source.SQLError, "Coordinator stopped") { // which says only that a worker has failed
 		worker, _ := s.One(ctx, "SELECT MAX(last_error_message) text FROM performance_schema.replication_applier_status_by_worker")
 		f.Source.SQLError = cmp.Or(worker["text"], f.Source.SQLError)
 	}
+
 	const query = `SELECT @@global.server_id id, @@server_uuid uuid, @@read_only closed, @@super_read_only sealed, @@gtid_mode mode,
 		@@global.gtid_owned owned, @@global.gtid_purged purged, @@ssl_cert tls,
 		(SELECT COUNT(*) FROM information_schema.schemata WHERE schema_name=?) cloning`
@@ -45,19 +49,29 @@ func (mySQL) readFacts(ctx context.Context, s *session.Session) (f topology.Fact
 	if err != nil {
 		return topology.Facts{}, err
 	}
+
 	// A commit moves from gtid_owned to gtid_executed, so this order misses none.
 	executed, err2 := s.ExecutedGTIDs(ctx)
 	purged, err3 := gtid.Parse(v["purged"])
 	if err := errors.Join(err1, err2, err3, readSemiSync(ctx, s, v, &f)); err != nil {
 		return topology.Facts{}, err
 	}
-	f.ID, f.UUID, f.Writable, f.Cloning = uint32(v.Uint("id")), v["uuid"], v["closed"] == "0", v["cloning"] == "1"
-	f.SuperWritable, f.Anonymous, f.HasTLS, f.Purged = !f.Writable && v["sealed"] == "0", v["mode"] != "ON", v["tls"] != "", purged
+
+	f.ID = uint32(v.Uint("id"))
+	f.UUID = v["uuid"]
+	f.Writable = v["closed"] == "0"
+	f.Cloning = v["cloning"] == "1"
+	f.SuperWritable = !f.Writable && v["sealed"] == "0"
+	f.Anonymous = v["mode"] != "ON"
+	f.HasTLS = v["tls"] != ""
+	f.Purged = purged
+
 	if !f.Cloning {
 		if f.Record, err = readRecord(ctx, s); err != nil {
 			return topology.Facts{}, err
 		}
 	}
+
 	err = setPosition(&f, executed, v["owned"])
 	return f, err
 }
@@ -66,19 +80,23 @@ var ownerPattern = lazy.Compile(`#\d+`)
 
 // setPosition sets the GTIDs in f from gtid_executed and gtid_owned.
 //
-// A commit that waits for a replica is in the binary log, and a restart completes it, but MySQL lists it only as owned. A
-// replica's own transactions are legitimate only if its primary had them when it was promoted.
+// A commit that waits for a replica is in the binary log, and a restart completes it, but MySQL
+// lists it only as owned. A replica's own transactions are legitimate only if its primary had them
+// when it was promoted.
 func setPosition(f *topology.Facts, executed gtid.List, owned string) error {
 	if f.Anonymous || f.Source.Host != "" {
 		owned = ""
 	}
+
 	pending, err := gtid.Parse(ownerPattern.ReplaceAllString(owned, ""))
 	f.History = gtid.Farthest(executed, f.Written(pending))
 	f.Applied, f.SlavePos = f.History, f.Record.Fork.Lacks(f.Written(f.History)).Lacks(f.History)
+
 	return err
 }
 
-// override turns super_read_only off while job runs. read_only stays on. If turning it on again fails, the agent does that.
+// override turns super_read_only off while job runs. read_only stays on. If turning it on again
+// fails, the agent does that.
 func (mySQL) override(ctx context.Context, s *server, job func() error) error {
 	r, err := s.One(ctx, "SELECT @@super_read_only sealed")
 	if err != nil {
@@ -87,9 +105,11 @@ func (mySQL) override(ctx context.Context, s *server, job func() error) error {
 	if r["sealed"] == "0" {
 		return job()
 	}
+
 	if err := s.Do(ctx, "allow Drover to write", "SET GLOBAL super_read_only=0"); err != nil {
 		return err
 	}
+
 	err = job()
 	_ = s.makeReadOnly(context.WithoutCancel(ctx))
 	return err
@@ -103,8 +123,9 @@ func (mySQL) changeSource(ctx context.Context, c *Cluster, s, primary *server) e
 		primary.Address.String(), c.config.AdminPort, replicaAccount, c.secret.password(replicaAccount), primary.HasTLS)
 }
 
-// withdrawn is true on a replica that is no witness, although it has semi-sync on. Turning semi-sync off would make its IO thread
-// fail at the next reconnect. So the mark is a bit of the trace level that MySQL does not use, and that a restart clears too.
+// withdrawn is true on a replica that is no witness, although it has semi-sync on. Turning
+// semi-sync off would make its IO thread fail at the next reconnect. So the mark is a bit of the
+// trace level that MySQL does not use, and that a restart clears too.
 const withdrawn = "@@rpl_semi_sync_replica_trace_level & 256"
 
 func (mySQL) witnessStatement(on bool) string {
@@ -114,7 +135,8 @@ func (mySQL) witnessStatement(on bool) string {
 	return "SET GLOBAL rpl_semi_sync_replica_trace_level=@@rpl_semi_sync_replica_trace_level | 256"
 }
 
-// startApplier is a step of its own, so that a switchover need not pause writes for it. MySQL syncs its disk for each worker.
+// startApplier is a step of its own, so that a switchover need not pause writes for it. MySQL syncs
+// its disk for each worker.
 func (m mySQL) startApplier(ctx context.Context, s *server) error { return m.resumeRelayLog(ctx, s) }
 
 func (mySQL) resumeRelayLog(ctx context.Context, s *server) error {

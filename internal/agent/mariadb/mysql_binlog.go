@@ -11,31 +11,38 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// A MySQL replica with transactions of its own goes on applying the primary's. So the searches here select transactions by
-// GTID, and not by their place in the binary log.
+// A MySQL replica with transactions of its own goes on applying the primary's. So the searches here
+// select transactions by GTID, and not by their place in the binary log.
 
-// scan calls visit with each event of the wanted transactions, apart from their GTID events. n counts those transactions
-// from 1. scan returns the files that it has read, or nil unless the binary logs of s have all the transactions, undamaged.
+// scan calls visit with each event of the wanted transactions, apart from their GTID events. n
+// counts those transactions from 1. scan returns the files that it has read, or nil unless the
+// binary logs of s have all the transactions, undamaged.
 func (mySQL) scan(ctx context.Context, s *server, wanted gtid.List, mark logMark, visit func(n int, event sqlconn.Row)) []string {
 	files, err := s.Column(ctx, "Log_name", "SHOW BINARY LOGS")
 	if err != nil {
 		return nil
 	}
+
 	first := slices.Index(files, mark.file)
 	if first < 0 || mark.history.Behind(wanted) < wanted.Count() {
-		first, mark.offset = s.lastLogBefore(ctx, files, wanted), firstEvent
+		first = s.lastLogBefore(ctx, files, wanted)
+		mark.offset = firstEvent
 	}
+
 	if first < 0 {
 		return nil
 	}
-	n, selected := 0, false
+
+	n := 0
+	selected := false
 	for _, file := range files[first:] {
 		err := s.Each(ctx, func(event sqlconn.Row) {
 			switch kind := event["Event_type"]; {
 			case strings.HasPrefix(kind, "Gtid"):
 				_, name, _ := strings.Cut(strings.TrimSuffix(event["Info"], "'"), "'")
 				g, _ := gtid.Parse(name) // if it can't be read, the count below is short
-				if selected = len(g) > 0 && wanted.Behind(g) == 0; selected {
+				selected = len(g) > 0 && wanted.Behind(g) == 0
+				if selected {
 					n++
 				}
 			case kind == "Anonymous_Gtid", kind == "Rotate", kind == "Stop", kind == "Format_desc":
@@ -47,11 +54,14 @@ func (mySQL) scan(ctx context.Context, s *server, wanted gtid.List, mark logMark
 		if err != nil {
 			return nil
 		}
+
 		mark.offset = firstEvent
 	}
+
 	if uint64(n) != wanted.Count() {
 		return nil
 	}
+
 	return files[first:]
 }
 
@@ -62,23 +72,28 @@ func (s *server) lastLogBefore(ctx context.Context, files []string, wanted gtid.
 		if err != nil || r["Event_type"] != "Previous_gtids" {
 			return -1
 		}
+
 		if before, err := gtid.Parse(r["Info"]); err == nil && before.Behind(wanted) == wanted.Count() {
 			return i
 		}
 	}
+
 	return -1
 }
 
 func (m mySQL) findTail(ctx context.Context, s *server, shared gtid.List) (tail, error) {
-	t, counted := tail{own: s.extraGTIDs(shared)}, 0
+	t := tail{own: s.extraGTIDs(shared)}
+	counted := 0
 	t.files = m.scan(ctx, s, t.own, logMark{}, func(n int, event sqlconn.Row) {
 		if n != counted && changesData(event) {
-			t.transactions, counted = t.transactions+1, n
+			t.transactions = t.transactions + 1
+			counted = n
 		}
 	})
 	if t.files == nil {
 		return tail{}, ctx.Err()
 	}
+
 	return t, nil
 }
 
@@ -107,16 +122,19 @@ func (m mySQL) rewind(ctx context.Context, s *server, t tail, _ gtid.List) error
 	return m.forget(ctx, s, t.own)
 }
 
-// forget removes transactions from the history of s, whose SQL thread is stopped. MySQL can only empty the history and set
-// it again, so the database session.CloningMark guards the time in between.
+// forget removes transactions from the history of s, whose SQL thread is stopped. MySQL can only
+// empty the history and set it again, so the database session.CloningMark guards the time in
+// between.
 func (m mySQL) forget(ctx context.Context, s *server, own gtid.List) error {
 	if err := s.writeLocal(ctx, "reset the binary log", "CREATE DATABASE IF NOT EXISTS "+session.CloningMark); err != nil {
 		return err
 	}
+
 	executed, err := s.ExecutedGTIDs(ctx)
 	if err != nil {
 		return err
 	}
+
 	return m.setHistory(ctx, s, nil, own.Lacks(executed))
 }
 
@@ -129,20 +147,26 @@ func (m mySQL) findUpkeep(ctx context.Context, s, p *server, mark logMark) *upke
 	if p != nil {
 		own = s.extraGTIDs(s.sharedHistory(p))
 	}
+
 	harmless := len(own) > 0 && s.Source.Host != ""
 	if !harmless || m.scan(ctx, s, own, mark, func(_ int, event sqlconn.Row) {
-		harmless = harmless && (!changesData(event) && event["Event_type"] != "Table_map" || event["Event_type"] == "Query" && upkeepPattern.MatchString(event["Info"]))
+		harmless = harmless &&
+			(!changesData(event) && event["Event_type"] != "Table_map" || event["Event_type"] == "Query" && upkeepPattern.MatchString(event["Info"]))
 	}) == nil || !harmless {
 		return nil
 	}
+
 	return &upkeep{last: own}
 }
 
 func (m mySQL) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
-	ctx, resume := context.WithoutCancel(ctx), s.Source.Applying
+	ctx = context.WithoutCancel(ctx)
+	resume := s.Source.Applying
+
 	if err := s.Do(ctx, "stop applying", "STOP REPLICA SQL_THREAD"); err != nil {
 		return err
 	}
+
 	err := s.refresh(ctx)
 	// Later transactions of its own would be left without the binary log that shows them.
 	if err == nil && s.SlavePos.Lacks(s.History).String() == u.last.String() {
@@ -154,5 +178,6 @@ func (m mySQL) forgetUpkeep(ctx context.Context, s *server, u *upkeep) error {
 	if err != nil {
 		return err
 	}
+
 	return s.refresh(ctx)
 }

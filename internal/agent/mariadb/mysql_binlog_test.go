@@ -13,6 +13,7 @@ import (
 // transaction, a name with a dot is a changed table, and any other word is a statement.
 func (m *mock) logMySQL(text string) {
 	m.logs = nil
+
 	for word := range strings.FieldsSeq(text) {
 		switch before, file := strings.CutPrefix(word, "file="); {
 		case file:
@@ -41,13 +42,18 @@ func TestMySQLFindsItsOwnTransactions(t *testing.T) {
 		{"a transaction in no log", "file= C:2 FLUSH", "save 0 from []"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			ctx, s, l := t.Context(), newSite(t, config, "db3 of 3"), healthyMySQL(t)
+			ctx := t.Context()
+			s := newSite(t, config, "db3 of 3")
+			l := healthyMySQL(t)
+
 			s.mocks[2].logMySQL(c.logs)
 			s.probeAll(ctx)
 			s.self.Facts = l[2].Facts
 			must.NoError(t, setPosition(&s.self.Facts, set(t, "A:1-100,B:1-10,C:1-2"), ""))
+
 			found, err := mySQL{}.findTail(ctx, s.self, l[0].History)
 			must.NoError(t, err)
+
 			for _, u := range []*upkeep{
 				mySQL{}.findUpkeep(ctx, s.self, l[0], logMark{}), mySQL{}.findUpkeep(ctx, s.self, nil, logMark{file: "0", offset: firstEvent + 5}),
 			} {

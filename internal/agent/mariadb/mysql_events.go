@@ -21,20 +21,24 @@ func (m mySQL) alterEvent(ctx context.Context, s *server, e sqlconn.Row, stateme
 	if err != nil {
 		return fmt.Errorf("%s: %s: %w", s.Name, step, err)
 	}
+
 	text, err := hex.DecodeString(r["text"])
 	if err != nil {
 		return err
 	}
+
 	return m.override(ctx, s, func() error {
 		err := s.Do(ctx, step, "SET character_set_client=?, collation_connection=?, sql_mode=?, timestamp=?",
 			e["character_set_client"], e["collation_connection"], e["sql_mode"], e.Uint("modified"))
 		if err == nil {
 			err = s.Do(ctx, step, string(text))
 		}
+
 		if reset := s.Do(ctx, step, "SET NAMES utf8mb4, sql_mode='', timestamp=DEFAULT"); reset != nil {
 			s.Close() // nothing else may run with those settings
 			return reset
 		}
+
 		return err
 	})
 }

@@ -45,13 +45,16 @@ func TestDropPartial(t *testing.T) {
 				case strings.HasPrefix(query, "SELECT"):
 					return []sqlconn.Row{{"version": "8.4.2", "applied": "1", "id": "7"}}
 				case query == "KILL 7":
-					if test.sql = "No"; test.lag > 0 || test.io != "No" {
+					test.sql = "No"
+					if test.lag > 0 || test.io != "No" {
 						t.Error("KILL may hit a whole transaction")
 					}
 					killed.Store(true)
 				}
+
 				return nil
 			})
+
 			must.NoError(t, s.dialect.dropPartial(t.Context(), s))
 			if killed.Load() != test.want {
 				t.Errorf("killed: %t, want %t", killed.Load(), test.want)
@@ -64,12 +67,15 @@ func TestDropPartial(t *testing.T) {
 func answering(t *testing.T, answer func(query string) []sqlconn.Row) *server {
 	listener := must.Get(net.Listen("unix", filepath.Join(t.TempDir(), "s")))
 	defer listener.Close()
+
 	go func() {
 		if conn, err := listener.Accept(); err == nil {
 			sqltest.Serve(conn, new(atomic.Int32), func(query string) ([]sqlconn.Row, error) { return answer(query), nil })
 		}
 	}()
+
 	s := must.Get(session.Dial(t.Context(), "unix", listener.Addr().String(), "root", ""))
 	t.Cleanup(s.Close)
+
 	return &server{Session: s, dialect: chooseDialect(s.Version.Flavor)}
 }

@@ -69,12 +69,15 @@ func (mySQL) hazards() []hazard {
 func (m mySQL) checkServer(ctx context.Context, s *server, now sqlconn.Row) error {
 	for _, plugin := range []string{"rpl_semi_sync_master", "rpl_semi_sync_slave"} {
 		if _, loaded := now[plugin+"_enabled"]; loaded {
-			return fmt.Errorf("the old plugin %s is loaded: uninstall it and remove its settings; init loads %s", plugin, s.Spell(plugin))
+			return fmt.Errorf("the old plugin %s is loaded: uninstall it and remove its settings; init loads %s",
+				plugin, s.Spell(plugin))
 		}
 	}
+
 	if now["group_replication_group_name"] != "" {
 		return fmt.Errorf("%s is in a replication group: expected a server with ordinary replication, or none", s.Name)
 	}
+
 	persisted, err := m.overridden(ctx, s)
 	if err != nil {
 		return fmt.Errorf("%s: read its settings: %w", s.Name, err)
@@ -82,6 +85,7 @@ func (m mySQL) checkServer(ctx context.Context, s *server, now sqlconn.Row) erro
 	if len(persisted) > 0 {
 		return fmt.Errorf("SET PERSIST overrides Drover's setting: run RESET PERSIST %s", persisted[0])
 	}
+
 	return s.checkChannels(ctx, now)
 }
 
@@ -90,16 +94,19 @@ func (mySQL) overridden(ctx context.Context, s *server) ([]string, error) {
 		WHERE variable_name IN ('read_only', 'super_read_only', 'rpl_semi_sync_source_enabled', 'rpl_semi_sync_replica_enabled', 'event_scheduler')`)
 }
 
-// checkChannels returns an error if the MySQL server s has a named channel or a replication filter. Only a replica shows
-// its filters, so the options count too.
+// checkChannels returns an error if the MySQL server s has a named channel or a replication filter.
+// Only a replica shows its filters, so the options count too.
 func (s *server) checkChannels(ctx context.Context, now sqlconn.Row) error {
 	var channels []sqlconn.Row
 	if err := s.Each(ctx, func(r sqlconn.Row) { channels = append(channels, r) }, "SHOW REPLICA STATUS"); err != nil {
 		return fmt.Errorf("%s: list its channels: %w", s.Name, err)
 	}
+
 	if i := slices.IndexFunc(channels, func(r sqlconn.Row) bool { return r["Channel_Name"] != "" }); i >= 0 {
-		return fmt.Errorf("this server has the replication channel %q: expected only the default channel", channels[i]["Channel_Name"])
+		return fmt.Errorf("this server has the replication channel %q: expected only the default channel",
+			channels[i]["Channel_Name"])
 	}
+
 	options, _ := startOptions(ctx, now["pid_file"], "mysqld", "server") // a server in a container hides them
 	for _, filter := range filters {
 		name := strings.ToLower(filter)
@@ -108,11 +115,12 @@ func (s *server) checkChannels(ctx context.Context, now sqlconn.Row) error {
 			return fmt.Errorf("%s is set: remove it, a replica needs all data to take over", name)
 		}
 	}
+
 	return nil
 }
 
-// createAccounts uses mysql_native_password. With caching_sha2_password, the first login after each restart would send the
-// password to a server that the client can't verify.
+// createAccounts uses mysql_native_password. With caching_sha2_password, the first login after each
+// restart would send the password to a server that the client can't verify.
 func (m mySQL) createAccounts(ctx context.Context, c *Cluster) error {
 	s := c.self
 	return m.override(ctx, s, func() error {
@@ -124,31 +132,37 @@ func (m mySQL) createAccounts(ctx context.Context, c *Cluster) error {
 					return err
 				}
 			}
+
 			if a.user != heartbeatAccount {
 				a.grants = slices.Concat(a.grants, []string{"SERVICE_CONNECTION_ADMIN ON *.*"}) // for the admin port
 			}
+
 			for _, grant := range a.grants {
 				if err := s.Do(ctx, step, "GRANT "+grant+" TO ?@?", a.user, a.host); err != nil {
 					return err
 				}
 			}
 		}
+
 		return nil
 	})
 }
 
-// awaitsGTIDs reports whether s is a MySQL replica without GTIDs. It has stopped receiving since init turned them on at its
-// source.
+// awaitsGTIDs reports whether s is a MySQL replica without GTIDs. It has stopped receiving since
+// init turned them on at its source.
 func (s *server) awaitsGTIDs() bool { return s.Anonymous && s.Source.Host != "" && !s.Usable() }
 
-// acceptGTIDs lets the local replica, which has no GTIDs, go on by file and position until it has the record of the primary
-// p. It has then applied all transactions without a GTID, and can restart with gtid_mode=ON.
+// acceptGTIDs lets the local replica, which has no GTIDs, go on by file and position until it has
+// the record of the primary p. It has then applied all transactions without a GTID, and can restart
+// with gtid_mode=ON.
 func (c *Cluster) acceptGTIDs(ctx context.Context, p *server) error {
 	s := c.self
 	c.meter.Begin(s.Name+" is catching up", 0, "")
+
 	if err := s.Do(ctx, "accept GTIDs", "STOP REPLICA IO_THREAD; SET GLOBAL gtid_mode=IF(@@gtid_mode='OFF', 'OFF_PERMISSIVE', @@gtid_mode); START REPLICA"); err != nil {
 		return err
 	}
+
 	connected := time.Now()
 	err := session.Poll(ctx, session.Forever, func() (bool, error) {
 		switch err := s.refresh(ctx); {
@@ -161,10 +175,12 @@ func (c *Cluster) acceptGTIDs(ctx context.Context, p *server) error {
 		case s.Source.IO == "No" || time.Since(connected) > connectLimit:
 			return false, fmt.Errorf("%s can't replicate from %s: %q", s.Name, s.Source.Host, s.Source.IOError)
 		}
+
 		return false, nil
 	})
 	if err != nil && !errors.Is(err, context.Canceled) {
 		return fmt.Errorf("%w; --clone saves its data and copies that of %s", err, p.Name)
 	}
+
 	return err
 }

@@ -25,13 +25,16 @@ func set(t *testing.T, text string) gtid.List {
 	return l
 }
 
-// healthyMySQL returns db1 (A) as the primary and its witnesses (B and C). B was the primary for the first ten transactions.
+// healthyMySQL returns db1 (A) as the primary and its witnesses (B and C). B was the primary for
+// the first ten transactions.
 func healthyMySQL(t *testing.T) servers {
 	l := healthy(3)
 	for i, s := range l {
-		s.UUID, s.Record.Fork = uuids.Replace("ABC"[i:i+1]), set(t, "B:1-10")
+		s.UUID = uuids.Replace("ABC"[i : i+1])
+		s.Record.Fork = set(t, "B:1-10")
 		wantError(t, setPosition(&s.Facts, set(t, "A:1-100,B:1-10"), ""), "<nil>")
 	}
+
 	return l
 }
 
@@ -61,6 +64,7 @@ func TestMySQLGapIsALoss(t *testing.T) {
 	l := healthyMySQL(t)
 	l[0].die()
 	wantError(t, setPosition(&l[1].Facts, set(t, "A:1-49:51-100,B:1-10"), ""), "<nil>")
+
 	want := uuids.Replace("[{db3 []} {db2 [db2 lacks 1 transaction that db3 has, up to A:50]}]")
 	if got := fmt.Sprint(decide.Candidates(l.states())); got != want {
 		t.Errorf("got %s, want %s", got, want)
@@ -78,17 +82,25 @@ func TestReplicaThatMissesRows(t *testing.T) {
 	} {
 		l := healthyMySQL(t)[:2]
 		p, r := l[0], l[1]
-		p.Writable, p.SemiSync, p.Purged, r.Acking = true, true, set(t, c.purged), true
+		p.Writable = true
+		p.SemiSync = true
+		p.Purged = set(t, c.purged)
+		r.Acking = true
 		r.Source = newSource(sqlconn.Row{"Master_Host": "192.0.2.1", "Slave_IO_Running": "Yes", "Slave_SQL_Running": "Yes", c.filter: "shop"}, nil, true)
-		status, kinds := (&Cluster{servers: l, self: p}).describe(true), []string{}
+
+		status := (&Cluster{servers: l, self: p}).describe(true)
+		kinds := []string{}
 		for _, problem := range status.Problems {
 			kinds = append(kinds, problem.Kind)
 		}
+
 		_, err := l.successor(p, "db2")
 		if got := fmt.Sprint(status.Writes, " ", kinds, " ", err); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}
-		if p.die(); c.filter != "" && len(decide.Candidates(l.states())[0].Risks) == 0 {
+
+		p.die()
+		if c.filter != "" && len(decide.Candidates(l.states())[0].Risks) == 0 {
 			t.Errorf("%s: a failover sees no risk", c.name)
 		}
 	}
@@ -97,10 +109,14 @@ func TestReplicaThatMissesRows(t *testing.T) {
 func TestTransactionUnderAnotherUUID(t *testing.T) {
 	l := healthyMySQL(t)[:2]
 	p, r := l[0], l[1]
-	p.Writable, p.SemiSync, r.Acking = true, true, true
+	p.Writable = true
+	p.SemiSync = true
+	r.Acking = true
 	r.Source = newSource(sqlconn.Row{"Master_Host": "192.0.2.1", "Slave_IO_Running": "Yes", "Slave_SQL_Running": "Yes"}, nil, true)
 	wantError(t, setPosition(&r.Facts, set(t, "A:1-100,B:1-10,C:1"), ""), "<nil>")
-	if got := (&Cluster{servers: l, self: p}).describe(true).Problems; len(got) != 1 || got[0].Kind != "DIVERGED" {
+
+	got := (&Cluster{servers: l, self: p}).describe(true).Problems
+	if len(got) != 1 || got[0].Kind != "DIVERGED" {
 		t.Errorf("got %v, want DIVERGED", got)
 	}
 	if _, err := l.successor(p, "db2"); err == nil {
@@ -119,11 +135,13 @@ func TestLayouts(t *testing.T) {
 		for path, text := range files {
 			root[path] = &fstest.MapFile{Data: []byte(text)}
 		}
+
 		c := defaultsFor(root)
 		if got := strings.Join([]string{string(c.Flavor()), c.SettingsFile, c.Restart[2], c.Socket}, " "); got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}
+
 	foreign := fstest.MapFS{"usr/sbin/mysqld": {}, "etc/mysql/my.cnf": {Data: []byte("[mysqld]\n")}}
 	if got := defaultsFor(foreign).SettingsFile; got == secondOptionFile {
 		t.Errorf("init would overwrite the administrator's %s", got)
@@ -154,14 +172,19 @@ func TestFailoverAndAThirdUUID(t *testing.T) {
 		l := healthyMySQL(t)
 		must.NoError(t, setPosition(&l[0].Facts, set(t, "A:1-90,B:1-10"+c.noted), ""))
 		must.NoError(t, setPosition(&l[1].Facts, set(t, "A:1-100,B:1-10,D:1"), ""))
-		l[0].Record.Epoch, l[1].Source.Received = c.epoch, set(t, c.received)
+		l[0].Record.Epoch = c.epoch
+		l[1].Source.Received = set(t, c.received)
+
 		due := l[0].originsDue()
 		for _, s := range l {
 			s.Record.Notes = topology.Notes{topology.OriginsNote: topology.EncodeNote(l[0].origins())}
 		}
-		if must.NoError(t, setPosition(&l[0].Facts, set(t, "A:1-100,B:1-10"+c.noted), "")); !due || l[0].originsDue() {
+
+		must.NoError(t, setPosition(&l[0].Facts, set(t, "A:1-100,B:1-10"+c.noted), ""))
+		if !due || l[0].originsDue() {
 			t.Errorf("%s: the note must be due once", c.name)
 		}
+
 		l[0].die()
 		if got := fmt.Sprint(decide.Candidates(l.states()), decide.FinalRecord(l.states()) == &l[1].Record); got != uuids.Replace(c.want) {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)

@@ -29,16 +29,18 @@ func readNotes(ctx context.Context, s *session.Session) (topology.Notes, error) 
 // to acknowledge. A waiting commit holds up the server's shutdown.
 func (s *server) canCommit() bool { return !s.SemiSync || s.AckerCount > 0 }
 
-// writeNote stores a note on the primary p, unless p has that value already. p must be locked. It returns session.ErrTooSlow if
-// the commit waits.
+// writeNote stores a note on the primary p, unless p has that value already. p must be locked. It
+// returns session.ErrTooSlow if the commit waits.
 func (c *Cluster) writeNote(ctx context.Context, p *server, name string, value any) error {
 	if p.Record.Notes.Has(name, value) {
 		return nil
 	}
+
 	statements := "SET lock_wait_timeout=1, innodb_lock_wait_timeout=1; "
 	if p.Record.Notes == nil {
 		statements += createNotes + "; "
 	}
+
 	err := c.withSession(ctx, p, func(p *server) error {
 		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()
@@ -50,5 +52,6 @@ func (c *Cluster) writeNote(ctx context.Context, p *server, name string, value a
 	if err != nil {
 		return err
 	}
+
 	return p.refresh(ctx)
 }

@@ -14,9 +14,11 @@ func readOptions(ctx context.Context, args ...string) ([]string, error) {
 	var out bytes.Buffer
 	cmd := exec.CommandContext(ctx, "my_print_defaults", args...)
 	cmd.Stdout = &out
+
 	if err := run(cmd); err != nil {
 		return nil, err
 	}
+
 	return strings.Split(out.String(), "\n"), nil
 }
 
@@ -25,15 +27,18 @@ func readOptions(ctx context.Context, args ...string) ([]string, error) {
 func lastOption(args []string, name string) (value string, found bool) {
 	for _, arg := range args {
 		key, v, _ := strings.Cut(arg, "=")
-		if key = strings.ReplaceAll(key, "_", "-"); key == "--"+name || key == "--loose-"+name {
-			value, found = v, true
+		key = strings.ReplaceAll(key, "_", "-")
+		if key == "--"+name || key == "--loose-"+name {
+			value = v
+			found = true
 		}
 	}
+
 	return value, found
 }
 
-// startOptions returns the options of the running server with this pid file: first from these groups of its option files,
-// then from its command line.
+// startOptions returns the options of the running server with this pid file: first from these
+// groups of its option files, then from its command line.
 func startOptions(ctx context.Context, pidFile string, groups ...string) ([]string, error) {
 	var pid int
 	text, err := os.ReadFile(pidFile)
@@ -46,6 +51,7 @@ func startOptions(ctx context.Context, pidFile string, groups ...string) ([]stri
 	if err != nil {
 		return nil, fmt.Errorf("find MariaDB's process: %w", err)
 	}
+
 	args := strings.Split(string(text), "\x00")
 	var which []string
 	for _, arg := range args {
@@ -53,6 +59,7 @@ func startOptions(ctx context.Context, pidFile string, groups ...string) ([]stri
 			which = append(which, arg)
 		}
 	}
+
 	options, err := readOptions(ctx, append(which, groups...)...)
 	return append(options, args...), err
 }
@@ -60,7 +67,8 @@ func startOptions(ctx context.Context, pidFile string, groups ...string) ([]stri
 // skipsSlaveStart returns ON or OFF for the option skip-slave-start, which MariaDB does not show as a variable.
 func skipsSlaveStart(options []string) string {
 	value, found := lastOption(options, "skip-slave-start")
-	if value = strings.ToUpper(value); !found || value == "0" || value == "OFF" || value == "FALSE" {
+	value = strings.ToUpper(value)
+	if !found || value == "0" || value == "OFF" || value == "FALSE" {
 		return "OFF"
 	}
 	return "ON"

@@ -45,6 +45,7 @@ func TestReadLoginNamesTheCause(t *testing.T) {
 		_, err := readLogin(t.Context(), path, "root")
 		return err
 	}
+
 	wantError(t, os.WriteFile(path, []byte("\ufeff[client]\r\npassword=secret\r\n"), 0o600), "<nil>")
 	wantError(t, read(path), "byte-order mark")
 	wantError(t, os.Chmod(path, 0o666), "<nil>")
@@ -53,7 +54,8 @@ func TestReadLoginNamesTheCause(t *testing.T) {
 }
 
 func TestTLSIsVerifiedOnlyIfBothCan(t *testing.T) {
-	old, current := &server{}, &server{State: topology.State{Facts: topology.Facts{VerifiableTLS: true}}}
+	old := &server{}
+	current := &server{State: topology.State{Facts: topology.Facts{VerifiableTLS: true}}}
 	if got := [3]bool{current.verifies(current), current.verifies(old), old.verifies(current)}; got != [3]bool{true} {
 		t.Errorf("got %v, want only the first", got)
 	}

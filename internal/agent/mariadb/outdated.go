@@ -13,7 +13,8 @@ const outdatedCure = "another server was promoted, so start it; to give up its c
 // missedPromotion reports whether the cluster knows of a later primary than s.
 func missedPromotion(s *topology.State, t arbiter.Tally) bool { return t.Motion.Epoch > s.Record.Epoch }
 
-// outdated reports whether the cluster knows of a later primary than p. Without a cluster or its quorum, it reports false.
+// outdated reports whether the cluster knows of a later primary than p. Without a cluster or its
+// quorum, it reports false.
 func (c *Cluster) outdated(ctx context.Context, p *server) bool {
 	if _, _, auto := p.Record.Term(); !auto {
 		return false

@@ -14,8 +14,10 @@ func TestReplacedPrimaryIsNotToldToGoOnAlone(t *testing.T) {
 		v.LeaseHolder = ""
 		topologytest.Kill(v.Servers[1])
 		v.Tally.Motion.Epoch = epoch
+
 		s := Status{Primary: "db1", Failover: new(AutoFailover), Problems: problem("db1", "READ_ONLY", "alone --force", "stays read-only")}
-		if explain(v, &s, ""); s.Problems[0].Cure != want {
+		explain(v, &s, "")
+		if s.Problems[0].Cure != want {
 			t.Errorf("the cluster has epoch %d: got the cure %q, want %q", epoch, s.Problems[0].Cure, want)
 		}
 	}

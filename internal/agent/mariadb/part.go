@@ -18,8 +18,9 @@ import (
 // watchEvery is the interval between polls of the servers, and between checks of the VIPs.
 const watchEvery = time.Second
 
-// A part is the agent's part for the database. It writes the heartbeat, emits events about problems, holds the VIPs and makes
-// safe automatic repairs. With failover auto, it also runs a pilot.
+// A part is the agent's part for the database. It writes the heartbeat, emits events about
+// problems, holds the VIPs and makes safe automatic repairs. With failover auto, it also runs a
+// pilot.
 type part struct {
 	host   daemon.Host
 	config atomic.Pointer[Config]
@@ -45,7 +46,13 @@ func (p *part) Status() any { return *p.status.Load() }
 
 // Routes returns the API routes that serve the latest status of the database cluster, and that move the primary away.
 func (p *part) Routes() []control.Route {
-	op := control.Op{Pattern: "GET /v1/mariadb", Name: "getDatabase", Role: control.Reader, Summary: "Show the database cluster"}
+	op := control.Op{
+		Pattern: "GET /v1/mariadb",
+		Name:    "getDatabase",
+		Role:    control.Reader,
+		Summary: "Show the database cluster",
+	}
+
 	return []control.Route{control.Typed(op, func(context.Context, control.None) (Status, error) { return *p.status.Load(), nil }), p.stepDownRoute()}
 }
 
@@ -59,16 +66,22 @@ func (p *part) Remove() error {
 func (p *part) Run(ctx context.Context) error {
 	var vips sync.WaitGroup
 	defer vips.Wait()
+
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+
 	vips.Go(func() { p.keepVIPs(ctx) })
+
 	var pause time.Duration
 	for ok := true; ok; ok = sleep.For(ctx, pause) == nil && ctx.Err() == nil {
 		config := p.config.Load()
 		pause = watchEvery
 		switch c, err := Open(*config, nil); {
 		case errors.Is(err, errNoSecret):
-			p.publish(Status{Writes: WritesStopped, Problems: problem("this server", "NEW", Reword(config.Flavor(), "run: drover mariadb init"), "is not set up")})
+			p.publish(Status{
+				Writes:   WritesStopped,
+				Problems: problem("this server", "NEW", Reword(config.Flavor(), "run: drover mariadb init"), "is not set up"),
+			})
 		case err != nil:
 			return err
 		default:
@@ -76,6 +89,7 @@ func (p *part) Run(ctx context.Context) error {
 			pause = 0 // the heartbeat and the lease must go on
 		}
 	}
+
 	return nil
 }
 
@@ -83,11 +97,14 @@ func (p *part) Run(ctx context.Context) error {
 func (p *part) keepVIPs(ctx context.Context) {
 	addresses, _ := rtnl.Watch(rtnl.Address, nil) // without it, the tick notices
 	defer addresses.Close()
+
 	keeper := newVIPKeeper(p.host.State, p.config.Load)
 	defer keeper.changes.Close()
+
 	for ctx.Err() == nil {
 		keeper.reconcile(addresses.Take() != 0)
 		p.vipErr.Store(new(keeper.err))
+
 		select {
 		case <-ctx.Done():
 		case <-sleep.Tick(watchEvery):
@@ -96,32 +113,44 @@ func (p *part) keepVIPs(ctx context.Context) {
 	}
 }
 
-// watch writes the heartbeat, polls the servers, runs due repairs and publishes the status. It returns when ctx ends, or
-// when the configuration or the secret changes.
+// watch writes the heartbeat, polls the servers, runs due repairs and publishes the status. It
+// returns when ctx ends, or when the configuration or the secret changes.
 func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 	defer c.Close()
+
 	var heart sync.WaitGroup
 	defer heart.Wait()
+
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+
 	heart.Go(func() { c.beat(ctx) })
 	auto := newPilot(c, p.host.Emit)
 	auto.unused = p.lastUnused
+
 	if config.AutoFailover {
 		heart.Go(func() { auto.run(ctx) })
 	}
+
 	long := jobs{emit: p.host.Emit, started: p.started}
-	defer func() { stop(); long.running.Wait() }()
+	defer func() {
+		stop()
+		long.running.Wait()
+	}()
+
 	var beat time.Duration
 	var beatAt time.Time
 	for ok := true; ok && p.config.Load() == config; ok = sleep.For(ctx, watchEvery) == nil {
 		if s, _ := readSecret(config.SecretFile); s != c.secret {
 			return
 		}
+
 		c.probeAll(ctx)
 		if now := c.servers.latest().Heartbeat; now != beat {
-			beat, beatAt = now, time.Now()
+			beat = now
+			beatAt = time.Now()
 		}
+
 		c.inspect(ctx)
 		c.tryLogins(ctx)
 		status := c.describe(time.Since(beatAt) < topology.HeartbeatLimit)
@@ -130,15 +159,18 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 		c.inspectSelf(ctx)
 		long.startDue(ctx, c)
 		status.Problems = append(status.Problems, p.followSecrets(ctx, c)...)
+
 		name := c.self.Name
 		if done, err := c.runRepair(ctx); err != nil {
 			status.Problems = append(status.Problems, problem(name, "FAILED", "see drover mariadb status", "needs a step that fails: %v", err)...)
 		} else if done.state != "" {
 			p.host.Emit(daemon.Event{State: done.state, Subject: name, Message: name + " " + done.message})
 		}
+
 		if err := *p.vipErr.Load(); err != nil {
 			status.Problems = append(status.Problems, problem(name, "NO_VIP", "check the vip lines of drover.conf", "can't hold a VIP: %v", err)...)
 		}
+
 		if ctx.Err() == nil {
 			c.reword(&status)
 			p.publish(status)

@@ -15,13 +15,14 @@ import (
 
 // A passwordDialect changes the passwords of Drover's accounts while they are in use.
 type passwordDialect interface {
-	// listPasswords returns a query for all accounts, with the columns user, host and hashes, a text that contains them.
+	// listPasswords returns a query for all accounts, with the columns user, host and hashes, a
+	// text that contains them.
 	listPasswords() string
 	// setPasswords replaces an account's hashes (have) with the one or two in want. A password that is in both
 	// works throughout.
 	setPasswords(ctx context.Context, s *server, user, host string, have, want []string) error
-	// setSourcePassword makes the replica s, whose IO thread is stopped, receive with another password. It loses nothing that
-	// s has acknowledged.
+	// setSourcePassword makes the replica s, whose IO thread is stopped, receive with another
+	// password. It loses nothing that s has acknowledged.
 	setSourcePassword(ctx context.Context, c *Cluster, s *server, password string) error
 }
 
@@ -33,7 +34,8 @@ type passwordChange struct {
 	have, want []string
 }
 
-// passwordChanges compares Drover's accounts on s with the secrets. It includes those of servers that are no longer listed.
+// passwordChanges compares Drover's accounts on s with the secrets. It includes those of servers
+// that are no longer listed.
 func (s *server) passwordChanges(ctx context.Context, accepted []secret) (list []passwordChange, err error) {
 	set := func(l []string) []string { return slices.Compact(slices.Sorted(slices.Values(l))) }
 	err = s.Each(ctx, func(r sqlconn.Row) {
@@ -41,10 +43,12 @@ func (s *server) passwordChanges(ctx context.Context, accepted []secret) (list [
 		for _, value := range accepted {
 			c.want = append(c.want, value.hash(c.user))
 		}
+
 		if !slices.Equal(set(c.have), set(c.want)) {
 			list = append(list, c)
 		}
 	}, s.dialect.listPasswords()+" WHERE User IN (?, ?, ?, ?)", adminAccount, replicaAccount, heartbeatAccount, directorAccount)
+
 	return list, err
 }
 
@@ -74,6 +78,7 @@ func (mariaDB) setSourcePassword(ctx context.Context, c *Cluster, s *server, pas
 	if errors.Is(err, session.ErrTooSlow) {
 		return fmt.Errorf("%w: %w", errLagging, err)
 	}
+
 	return err
 }
 
@@ -82,16 +87,21 @@ func (mySQL) listPasswords() string {
 	return "SELECT User user, Host host, CONCAT_WS(' ', authentication_string, User_attributes) hashes FROM mysql.user"
 }
 
-// setPasswords relies on RETAIN, which makes the primary password the secondary one. Without it, the secondary one stays.
+// setPasswords relies on RETAIN, which makes the primary password the secondary one. Without it,
+// the secondary one stays.
 func (mySQL) setPasswords(ctx context.Context, s *server, user, host string, have, want []string) error {
 	const set = "ALTER USER ?@? IDENTIFIED WITH mysql_native_password AS ?"
-	step, first, last := "change the password of "+user, want[0], want[len(want)-1]
+	step := "change the password of " + user
+	first := want[0]
+	last := want[len(want)-1]
+
 	if len(want) == 1 {
 		return s.writeLocal(ctx, step, set+"; ALTER USER ?@? DISCARD OLD PASSWORD", user, host, first, user, host)
 	}
 	if slices.Index(have, last) == 0 {
 		first, last = last, first
 	}
+
 	return s.writeLocal(ctx, step, set+"; "+set+" RETAIN CURRENT PASSWORD", user, host, first, user, host, last)
 }
 

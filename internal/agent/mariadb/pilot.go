@@ -59,6 +59,7 @@ func (p *pilot) run(ctx context.Context) {
 			}
 			session.Close()
 		}
+
 		p.state.Store(&store.State{Err: store.ErrUnavailable})
 		select { // the status shows why the folder can't be read
 		case <-ctx.Done():
@@ -73,15 +74,20 @@ func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
 	if err != nil {
 		return
 	}
+
 	p.session.Store(session)
 	defer p.session.Store(nil)
+
 	p.quorum = c.quorumOver(session)
 	p.lease = lease{store: session.Store(), key: p.quorum.Prefix() + leaseKey, name: c.self.Name}
 	defer p.lease.detach()
+
 	var all sync.WaitGroup
 	defer all.Wait()
+
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+
 	wake := make(chan struct{}, 1)
 	p.monitors = nil
 	for _, s := range c.servers {
@@ -89,6 +95,7 @@ func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
 		p.monitors = append(p.monitors, m)
 		all.Go(func() { m.run(ctx, c, func() { signal(wake) }) })
 	}
+
 	all.Go(func() {
 		for s := range session.Store().Watch(ctx, p.quorum.Prefix()) {
 			if last := p.state.Swap(&s); last.Find(p.lease.key).Version != s.Find(p.lease.key).Version {
@@ -97,6 +104,7 @@ func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
 			signal(wake)
 		}
 	})
+
 	for {
 		select {
 		case <-ctx.Done():
@@ -106,9 +114,11 @@ func (p *pilot) steer(ctx context.Context, session *cluster.Session) {
 		case <-sleep.Tick(decideEvery):
 		case <-wake:
 		}
+
 		if p.stopwatch.SinceCommit >= decide.AloneAfter && session.CheckAddress() != nil { // a primary at another address must let its lease run out
 			return
 		}
+
 		p.step(ctx, slices.Index(c.servers, c.self))
 	}
 }
@@ -125,7 +135,11 @@ func (p *pilot) open() (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	c.secret, c.quorum, c.lockWait = p.secret, p.quorum, autoLockWait
+
+	c.secret = p.secret
+	c.quorum = p.quorum
+	c.lockWait = autoLockWait
+
 	return c, nil
 }
 
@@ -135,19 +149,24 @@ func (p *pilot) step(ctx context.Context, self int) {
 	for _, m := range p.monitors {
 		l = append(l, m.sample())
 	}
+
 	if slices.ContainsFunc(l, func(s *server) bool { return errors.Is(s.Err, errNotConnected) }) {
 		return
 	}
+
 	state := *p.state.Load()
 	v := p.quorum.view(&p.config, l, l[self], state)
 	p.stopwatch.Update(time.Now(), v.Servers)
-	v.SinceCommit, v.SinceWritable = p.stopwatch.SinceCommit, p.stopwatch.SinceWritable
+	v.SinceCommit = p.stopwatch.SinceCommit
+	v.SinceWritable = p.stopwatch.SinceWritable
+
 	switch {
 	case !v.DeservesLease():
 		p.lease.release(ctx, state)
 	case !v.StoreDown && !p.lease.valid(state) && (v.LeaseHolder == "" || v.LeaseHolder == v.Self.Name):
 		_ = p.lease.acquire(ctx) // the next step tries again
 	}
+
 	due, _ := v.Decide()
 	if due == decide.Nothing {
 		if v.Servers.Writer() != nil && v.SinceCommit < decide.AloneAfter {
@@ -155,20 +174,30 @@ func (p *pilot) step(ctx context.Context, self int) {
 		}
 		return
 	}
+
 	if !p.retry.allows(time.Now(), due, l.latest().Epoch) {
 		return
 	}
+
 	err := p.act(ctx, due, v)
 	p.resample()
 	if errors.Is(err, errBusy) || errors.Is(err, errNotNeeded) || errors.Is(err, store.ErrChanged) || ctx.Err() != nil {
 		err = nil
 	}
+
 	p.retry.record(time.Now(), err)
+
 	var failure string
 	if err != nil {
 		failure = fmt.Sprintf("can't %s: %s", due, oneLine(err))
 	}
+
 	if last := p.failure.Swap(&failure); *last != failure && err != nil {
-		p.emit(daemon.Event{State: "FAILED", Subject: v.Self.Name, Level: slog.LevelWarn, Message: v.Self.Name + " " + failure})
+		p.emit(daemon.Event{
+			State:   "FAILED",
+			Subject: v.Self.Name,
+			Level:   slog.LevelWarn,
+			Message: v.Self.Name + " " + failure,
+		})
 	}
 }

@@ -18,6 +18,7 @@ func steer(period time.Duration) func(context.Context, *site) (any, error) {
 		p := newPilot(s.Cluster, func(e daemon.Event) { events = append(events, e.State) })
 		running, stop := context.WithTimeout(ctx, period+time.Millisecond) // between two steps
 		defer stop()
+
 		p.steer(running, s.quorum.session)
 		v := s.quorum.view(&s.config, s.servers, s.self, s.quorum.list(ctx))
 		return fmt.Sprint(events, when(v.LeaseHolder != "", " lease "+v.LeaseHolder), when(v.RecentFailovers > 0, " counted"), when(*p.failure.Load() != "", " failing")), nil
@@ -52,6 +53,7 @@ func TestPilotOfAReplica(t *testing.T) {
 			"[RESCUED REJOINED]", db2Leads + " cloned",
 		},
 	})
+
 	play(t, steer(2500*time.Millisecond), []scenario{
 		{"db2 of 2", "automatic, db1 is silent", "[FAILOVER] lease db2 counted", db2Alone + ", new epoch round 1 alone"},
 	})
@@ -77,10 +79,12 @@ func TestPilotLeavesAWorkingReplicaAlone(t *testing.T) {
 
 func TestOnlyAFailedRejoinBacksOff(t *testing.T) {
 	for a, want := range map[decide.Action]time.Duration{decide.FailOver: time.Second, decide.Rejoin: 4 * time.Second} {
-		r, now := retry{action: a}, time.Now()
+		r := retry{action: a}
+		now := time.Now()
 		for range 3 {
 			r.record(now, session.ErrTooSlow)
 		}
+
 		if r.allows(now.Add(want-1), a, 0) || !r.allows(now.Add(want), a, 0) {
 			t.Errorf("%s: the third pause is not %s", a, want)
 		}
@@ -89,13 +93,16 @@ func TestOnlyAFailedRejoinBacksOff(t *testing.T) {
 
 func TestRejoinGivesUpBeforeItFillsTheDisk(t *testing.T) {
 	var r retry
-	attempts, now := 0, time.Now()
+	attempts := 0
+	now := time.Now()
 	for ; attempts < 100 && r.allows(now, decide.Rejoin, 6); now = now.Add(2 * time.Hour) {
 		attempts++
-		if r.record(now, rescuedError{session.ErrTooSlow}); r.allows(now, decide.Rejoin, 6) {
+		r.record(now, rescuedError{session.ErrTooSlow})
+		if r.allows(now, decide.Rejoin, 6) {
 			t.Fatal("no pause after a failure")
 		}
 	}
+
 	if attempts != maxRescues || !r.allows(now, decide.Rejoin, 7) {
 		t.Errorf("%d attempts, want %d and more with the next primary", attempts, maxRescues)
 	}

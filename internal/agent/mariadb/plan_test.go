@@ -12,11 +12,13 @@ func planInit(o InitOptions, withoutGTIDs bool) func(context.Context, *site) (an
 	return func(ctx context.Context, s *site) (any, error) {
 		s.probeAll(ctx)
 		s.self.Anonymous = withoutGTIDs
+
 		p, err := s.plan(ctx, o, o.Primary)
 		words := []string{p.Primary + " leads" + when(p.Clone, ", clone") + when(len(p.Changes) > 0, ", restart") + when(p.needsConsent, ", consent")}
 		for _, text := range slices.Concat(p.Warnings, p.Notes) {
 			words = append(words, strings.Join(strings.Fields(text)[:4], " "))
 		}
+
 		return strings.Join(words, "; "), err
 	}
 }
@@ -35,6 +37,7 @@ func TestPlanForAPrimary(t *testing.T) {
 		{"db1 of 2", masterMaster + ", db2 stops receiving", "error: both directions must be running", ""},
 		{"db1 of 2", masterMaster + ", db2 lags, db2 commits after 500ms", "error: takes writes too", ""},
 	})
+
 	play(t, planInit(InitOptions{Primary: true}, true), []scenario{
 		{"db1 of 2", "db1 is new, db2 dies", "db1 leads; Init turns GTIDs on.", ""},
 		{"db1 of 2", masterMaster, "error: pair has no GTIDs", ""},
@@ -56,10 +59,12 @@ func TestPlanForAMember(t *testing.T) {
 		{"db2 of 2", "db2 has server_id 1", "error: db1 has server_id 1 too", ""},
 		{"db2 of 2", "db1 restarts", "error: no primary", ""},
 	})
+
 	play(t, planInit(InitOptions{Clone: true}, false), []scenario{
 		{"db2 of 3", "db2 runs DELETE", "db1 leads, clone, consent", ""},
 		{"db2 of 3", "db1 runs 11.8", "error: upgrade db2 first", ""},
 	})
+
 	play(t, planInit(InitOptions{}, true), []scenario{
 		{"db2 of 3", "db2 is new", "db1 leads; Without GTIDs, init can't", ""},
 		{"db2 of 3", "db2 is new, db2 follows db3", "error: is not an up-to-date replica", ""},

@@ -18,10 +18,12 @@ func (c *Cluster) PreflightFailover(ctx context.Context, to string) (*wire.Failo
 	if _, err := c.servers.named(to); to != "" && err != nil {
 		return nil, err
 	}
+
 	c.probeForFailover(ctx)
 	if err := c.checkPrimaryLogin(); err != nil {
 		return nil, err
 	}
+
 	if p := c.servers.writer(); p != nil {
 		before := p.Record.Heartbeat
 		if session.Poll(ctx, commitLimit, func() (bool, error) { err := p.refresh(ctx); return p.Record.Heartbeat != before, err }) == nil {
@@ -29,21 +31,31 @@ func (c *Cluster) PreflightFailover(ctx context.Context, to string) (*wire.Failo
 		}
 		p.markDown(decide.ErrCantCommit)
 	}
+
 	next, _, err := c.elect(ctx, Operator{To: to})
 	if err != nil {
 		return nil, err
 	}
-	if r := decide.FinalRecord(c.servers.states()); r != nil && decide.NeedsVote(c.servers.states(), &next.State, r) {
+
+	r := decide.FinalRecord(c.servers.states())
+	if r != nil && decide.NeedsVote(c.servers.states(), &next.State, r) {
 		if err := c.predictVote(ctx, r); err != nil {
 			return nil, &LossError{decide.Candidate{Name: next.Name, Risks: []string{decide.AloneRisk(r.Name, err)}}}
 		}
 	}
+
 	newest := next
 	next = cmp.Or(c.standIn(next), next)
-	replicas := c.servers.usable().without(next).where(func(s *server) bool { return !s.Broken() && len(s.extraGTIDs(newest.FullHistory())) == 0 })
+	replicas := c.servers.usable().without(next).where(func(s *server) bool {
+		return !s.Broken() && len(s.extraGTIDs(newest.FullHistory())) == 0
+	})
+
 	return &wire.FailoverPreflight{
-		From: c.servers.latest().Name, To: next.Name, Behind: next.Applied.Behind(newest.Received()),
-		Replicas: replicas.names(), Left: c.servers.without(next).without(replicas...).names(),
+		From:     c.servers.latest().Name,
+		To:       next.Name,
+		Behind:   next.Applied.Behind(newest.Received()),
+		Replicas: replicas.names(),
+		Left:     c.servers.without(next).without(replicas...).names(),
 	}, nil
 }
 
@@ -53,10 +65,12 @@ func (c *Cluster) predictVote(ctx context.Context, r *topology.Record) error {
 	if err != nil {
 		return err
 	}
+
 	s := q.list(ctx)
 	if s.Err != nil {
 		return s.Err
 	}
+
 	term, _, _ := r.Term()
 	return q.Tally(s).Allows(arbiter.Motion{Term: term, Outcome: arbiter.Replace})
 }

@@ -21,35 +21,46 @@ func problem(server, kind, cure, format string, args ...any) []Problem {
 }
 
 func (c *Cluster) loginCure(s *server) string {
-	return fmt.Sprintf("give all servers the same %s and server lines, then run drover mariadb init on %s", c.config.SecretFile, s.Name)
+	return fmt.Sprintf("give all servers the same %s and server lines, then run drover mariadb init on %s",
+		c.config.SecretFile, s.Name)
 }
 
 func (c *Cluster) primaryProblems(writes Writes, beating bool) []Problem {
-	p, name := c.servers.primary(), c.servers.latest().Name
+	p := c.servers.primary()
+	name := c.servers.latest().Name
 	switch {
 	case name == "", writes == WritesUnknown:
+
 	case p == nil:
 		return problem(name, "NO_PRIMARY", "unless it is about to return, run: drover mariadb failover", "was the primary, and no server takes writes now")
+
 	case writes == WritesStopped:
-		err, cure := decide.MayReopen(c.servers.states(), &p.State), "run: drover mariadb failover"
+		err := decide.MayReopen(c.servers.states(), &p.State)
+		cure := "run: drover mariadb failover"
 		if err == nil {
 			return problem(name, "READ_ONLY", "start its agent, or run: drover mariadb failover --to "+name, "is the primary, but still read-only")
 		}
+
 		if !c.servers.states().HasMajority() {
 			cure = "start the other servers; if they are down and were not promoted, run: drover mariadb alone --force"
 		}
+
 		return problem(name, "READ_ONLY", cure, "stays read-only: %v", err)
+
 	case writes == WritesWaiting:
 		return problem(name, "WAITING", "bring a replica back, or run: drover mariadb alone", "has no replica that acknowledges, so writes wait")
+
 	case writes == WritesAlone:
 		cure := "bring a replica back; this ends when it has caught up"
 		if p.Record.Alone != topology.Alone {
 			cure = "run: drover mariadb alone --end"
 		}
 		return problem(name, "ALONE", cure, "commits without a replica, so a failover could lose commits")
+
 	case !beating:
 		return problem(name, "NO_HEARTBEAT", "start its agent; if that runs, look for a full disk", "writes no heartbeat, so the lag is unknown")
 	}
+
 	return nil
 }
 
@@ -62,7 +73,8 @@ func (c *Cluster) serverProblems(s *server, line *ServerStatus) []Problem {
 	case line.Role == RoleUnknown: // see loginProblems
 		return nil
 	case line.Role == RoleDown:
-		cure := fmt.Sprintf("start %s there and check port %d; a new server needs: drover mariadb init", c.Flavor(), c.config.AdminPort)
+		cure := fmt.Sprintf("start %s there and check port %d; a new server needs: drover mariadb init",
+			c.Flavor(), c.config.AdminPort)
 		return problem(s.Name, "DOWN", cure, "can't be reached: %s", session.Brief(s.Err))
 	case line.Role == RoleNew:
 		return problem(s.Name, "NEW", "on "+s.Name+", run: drover mariadb init", "is not set up")
@@ -73,6 +85,7 @@ func (c *Cluster) serverProblems(s *server, line *ServerStatus) []Problem {
 	case line.Role == RoleDetached:
 		return problem(s.Name, "DETACHED", rejoin, "is neither the primary nor a replica")
 	}
+
 	return c.replicaProblems(s, line, rejoin)
 }
 
@@ -85,19 +98,24 @@ func (c *Cluster) replicaProblems(s *server, line *ServerStatus, rejoin string) 
 	case s.Stranded() || s.aheadOf(p):
 		return problem(s.Name, "BROKEN", rejoin+" --clone", "misses transactions: the binary log of %s has gone back, as after RESET MASTER", p.Name)
 	case len(s.foreign(p)) > 0:
-		return problem(s.Name, "DIVERGED", rejoin+" --clone", "has transactions that %s lacks: %s", p.Name, s.foreign(p))
+		return problem(s.Name, "DIVERGED", rejoin+" --clone", "has transactions that %s lacks: %s",
+			p.Name, s.foreign(p))
 	case s.Writable:
 		return problem(s.Name, "WRITABLE", rejoin, "is a replica, but not read-only")
 	case s.Source.Filter != "":
-		return problem(s.Name, "UNSAFE", "remove the filter; then "+rejoin+" --clone", "has %s, so it acknowledges commits that it drops", s.Source.Filter)
+		return problem(s.Name, "UNSAFE", "remove the filter; then "+rejoin+" --clone", "has %s, so it acknowledges commits that it drops",
+			s.Source.Filter)
 	case !s.Follows(p.Address):
 		return problem(s.Name, "BROKEN", rejoin, "replicates from %s, not from %s", s.Source.Host, p.Name)
 	case s.Source.SQLError != "" && !s.Source.Applying:
-		return problem(s.Name, "BROKEN", "fix the cause; then "+rejoin+" (with --clone if its data differs)", "can't apply a transaction: %s", s.Source.SQLError)
+		return problem(s.Name, "BROKEN", "fix the cause; then "+rejoin+" (with --clone if its data differs)", "can't apply a transaction: %s",
+			s.Source.SQLError)
 	case s.Source.IOErrno == sqlconn.CodeBinlogGone:
-		return problem(s.Name, "BROKEN", rejoin+" --clone", "can't continue from the binary logs of %s: %s", p.Name, s.Source.IOError)
+		return problem(s.Name, "BROKEN", rejoin+" --clone", "can't continue from the binary logs of %s: %s",
+			p.Name, s.Source.IOError)
 	case s.Source.IO != "Yes" && s.Source.IOError != "":
-		return problem(s.Name, "BROKEN", "check its network and disk; then "+rejoin, "receives nothing from %s: %s", p.Name, s.Source.IOError)
+		return problem(s.Name, "BROKEN", "check its network and disk; then "+rejoin, "receives nothing from %s: %s",
+			p.Name, s.Source.IOError)
 	case !line.Replicating:
 		return problem(s.Name, "STOPPED", rejoin, "is not replicating")
 	case c.standsStill(s):
@@ -107,6 +125,7 @@ func (c *Cluster) replicaProblems(s *server, line *ServerStatus, rejoin string) 
 	case !line.SemiSync && p.Writable:
 		return problem(s.Name, "ASYNC", "its agent fixes this once it has caught up; or "+rejoin, "does not acknowledge commits")
 	}
+
 	return nil
 }
 
@@ -118,24 +137,29 @@ func (c *Cluster) unsafeSettings(ctx context.Context) (list []Problem) {
 		for i, setting := range safety {
 			names[i] = setting.name
 		}
+
 		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		now, err := s.Variables(ctx, "SHOW GLOBAL VARIABLES WHERE variable_name IN ('"+strings.Join(names, "', '")+"')")
 		persisted, _ := s.dialect.overridden(ctx, s) // the next status asks again
+
 		cancel()
 		for _, name := range persisted {
 			list = append(list, problem(s.Name, "UNSAFE", "there, run: RESET PERSIST "+name, "has SET PERSIST %s, which overrides its role at the next start", name)...)
 		}
+
 		if wrong := changes(now, safety); err == nil && len(wrong) > 0 {
 			w := wrong[0]
 			list = append(list, problem(s.Name, "UNSAFE", fmt.Sprintf("set it back to %s", w.To), "has %s=%s, which can lose commits", w.Name, w.From)...)
 		}
 	}
+
 	return list
 }
 
 // reword names the commands in the status after the servers' flavor.
 func (c *Cluster) reword(s *Status) {
 	for i, p := range s.Problems {
-		s.Problems[i].Text, s.Problems[i].Cure = Reword(c.Flavor(), p.Text), Reword(c.Flavor(), p.Cure)
+		s.Problems[i].Text = Reword(c.Flavor(), p.Text)
+		s.Problems[i].Cure = Reword(c.Flavor(), p.Cure)
 	}
 }

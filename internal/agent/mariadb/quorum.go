@@ -30,7 +30,11 @@ type quorum struct {
 func clusterFolder() string { return cluster.Folder(os.Getenv) }
 
 func (c *Cluster) quorumOver(session *cluster.Session) *quorum {
-	return &quorum{Group: arbiter.NewGroup(session, c.secret.group()), session: session, census: census.NewReader(session)}
+	return &quorum{
+		Group:   arbiter.NewGroup(session, c.secret.group()),
+		session: session,
+		census:  census.NewReader(session),
+	}
 }
 
 // needQuorum connects to the cluster of machines, unless c has that connection.
@@ -42,13 +46,16 @@ func (c *Cluster) needQuorum() (*quorum, error) {
 		default:
 		}
 	}
+
 	if c.quorum == nil {
 		session, err := cluster.Open(clusterFolder())
 		if err != nil {
 			return nil, err
 		}
-		c.quorum, c.ownsQuorum = c.quorumOver(session), true
+		c.quorum = c.quorumOver(session)
+		c.ownsQuorum = true
 	}
+
 	return c.quorum, nil
 }
 
@@ -64,7 +71,8 @@ func (c *Cluster) closeQuorum() {
 	if c.ownsQuorum {
 		c.quorum.session.Close()
 	}
-	c.quorum, c.ownsQuorum = nil, false
+	c.quorum = nil
+	c.ownsQuorum = false
 }
 
 // requestVote returns nil once the arbiters have given the term of r this outcome.
@@ -73,8 +81,10 @@ func (c *Cluster) requestVote(ctx context.Context, r *topology.Record, outcome a
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
+
 	term, arbiters, _ := r.Term()
 	return q.Ask(ctx, arbiter.Motion{Term: term, Outcome: outcome}, arbiters)
 }
@@ -85,8 +95,10 @@ func (c *Cluster) announce(ctx context.Context, p *server, outcome arbiter.Outco
 	if err != nil {
 		return err
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
+
 	term, _, _ := p.Record.Term()
 	return q.Announce(ctx, arbiter.Motion{Term: term, Outcome: outcome})
 }
@@ -98,24 +110,30 @@ func (c *Cluster) beginTerm(ctx context.Context, p *server) error {
 	if err != nil {
 		return err
 	}
+
 	listCtx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
+
 	state, err := q.session.Store().List(listCtx, q.Prefix())
 	if err := errors.Join(err, p.refresh(ctx)); err != nil {
 		return err
 	}
+
 	if !p.Protected() || !p.canCommit() {
 		return errNotNeeded
 	}
+
 	term, _, _ := p.Record.Term()
 	if last := q.Tally(state).Motion; last.Epoch > term.Epoch {
 		return arbiter.ErrOutdated
 	} else if last.Epoch == term.Epoch {
 		term.Round = max(term.Round, last.Round)
 	}
+
 	if err := c.writeNote(ctx, p, topology.TermsNote, topology.Terms{Round: term.Round + 1, Arbiters: decide.Arbiters(c.servers.states(), q.session.Roster().Machines)}); err != nil {
 		return err
 	}
+
 	return c.announce(ctx, p, arbiter.Open)
 }
 
@@ -125,8 +143,10 @@ func (c *Cluster) beginFirstTerm(ctx context.Context, p *server) {
 	if !c.config.AutoFailover || p.refresh(ctx) != nil {
 		return
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
+
 	if p.Protected() {
 		_ = c.beginTerm(ctx, p) // its agent tries again
 	} else if p.ClaimsPrimary() && p.Record.Alone != topology.NotAlone {
@@ -143,16 +163,19 @@ func (c *Cluster) endTerms(ctx context.Context, p *server) error {
 	})
 }
 
-// voteToReplace asks the arbiters whether next may replace the primary of the record r, if that needs a vote. Without their
-// consent the election decides again. consent returns the risks that it has accepted.
+// voteToReplace asks the arbiters whether next may replace the primary of the record r, if that
+// needs a vote. Without their consent the election decides again. consent returns the risks that it
+// has accepted.
 func (c *Cluster) voteToReplace(ctx context.Context, e Election, next *server, r *topology.Record, risks []string) ([]string, error) {
 	if r == nil || !decide.NeedsVote(c.servers.states(), &next.State, r) {
 		return risks, nil
 	}
+
 	err := c.requestVote(ctx, r, arbiter.Replace)
 	if err == nil {
 		return risks, nil
 	}
+
 	risks = append(slices.Clone(risks), decide.AloneRisk(r.Name, err))
 	_, err = e.Elect(ctx, []decide.Candidate{{Name: next.Name, Risks: risks}})
 	return risks, err

@@ -18,18 +18,22 @@ type AutoFailover = wire.AutoFailover
 // statusTimeout is how long a status waits for the store.
 const statusTimeout = 2 * time.Second
 
-// explain adds to the status whether a failover would work, or why the agents leave writes stopped. failure is the error
-// of the local agent's last action, or "".
+// explain adds to the status whether a failover would work, or why the agents leave writes stopped.
+// failure is the error of the local agent's last action, or "".
 func explain(v *decide.View, s *Status, failure string) {
 	waits := func(why string, kinds ...string) {
 		if why == "" {
 			why = failure
 		}
+
 		s.Failover.Reason = why
-		if i := slices.IndexFunc(s.Problems, func(p Problem) bool { return slices.Contains(kinds, p.Kind) }); i >= 0 && why != "" {
+
+		i := slices.IndexFunc(s.Problems, func(p Problem) bool { return slices.Contains(kinds, p.Kind) })
+		if i >= 0 && why != "" {
 			s.Problems[i].Text += "; Drover waits: " + why
 		}
 	}
+
 	switch {
 	case v.Servers.Writer() == nil:
 		waits(v.FailoverObstacle(), "NO_PRIMARY", "READ_ONLY")
@@ -37,11 +41,15 @@ func explain(v *decide.View, s *Status, failure string) {
 		if p := v.Servers.Primary(); i >= 0 && p != nil && missedPromotion(p, v.Tally) {
 			s.Problems[i].Cure = outdatedCure
 		}
+
 	case s.Writes == WritesWaiting:
 		waits(v.AloneObstacle(), "WAITING")
+
 	default:
 		why, cure := v.Readiness()
-		s.Failover.Ready, s.Failover.Reason = why == "", why
+		s.Failover.Ready = why == ""
+		s.Failover.Reason = why
+
 		if cure != "" {
 			s.Problems = append(s.Problems, noFailover(s.Primary, why, cure)...)
 		}
@@ -60,23 +68,32 @@ func (c *Cluster) explainFailover(ctx context.Context, s *Status, failure string
 	if !c.config.AutoFailover || s.Primary == "" {
 		return
 	}
+
 	s.Failover = &AutoFailover{}
+
 	q, err := c.needQuorum()
 	if err == nil {
 		v := q.view(&c.config, c.servers, c.self, read(q))
 		if p := c.servers.writer(); p != nil && !v.StoreDown {
 			readCtx, cancel := context.WithTimeout(ctx, statusTimeout)
 			defer cancel()
+
 			machines, err := q.census.Read(readCtx)
-			v.StoreDown, v.QuorumRisk = err != nil, decide.QuorumRisk(&machines, &p.State, v.Arbiters)
+			v.StoreDown = err != nil
+			v.QuorumRisk = decide.QuorumRisk(&machines, &p.State, v.Arbiters)
 		}
+
 		explain(v, s, failure)
 		return
 	}
+
 	cure := decide.SeeCluster
-	if s.Failover.Reason = err.Error(); errors.Is(err, cluster.ErrNotMember) {
-		s.Failover.Reason, cure = c.self.Name+" is in no cluster", "on "+c.self.Name+", run: drover cluster join"
+	s.Failover.Reason = err.Error()
+	if errors.Is(err, cluster.ErrNotMember) {
+		s.Failover.Reason = c.self.Name + " is in no cluster"
+		cure = "on " + c.self.Name + ", run: drover cluster join"
 	}
+
 	s.Problems = append(s.Problems, noFailover(s.Primary, s.Failover.Reason, cure)...)
 }
 
@@ -84,6 +101,7 @@ func (c *Cluster) explainFailover(ctx context.Context, s *Status, failure string
 func (q *quorum) list(ctx context.Context) store.State {
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
+
 	s, err := q.session.Store().List(ctx, q.Prefix())
 	s.Err = err
 	return s

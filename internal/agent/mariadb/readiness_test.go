@@ -31,10 +31,13 @@ func TestReadiness(t *testing.T) {
 		"the agent of db1 has not reported": func(v *decide.View) { v.LeaseHolder = "" },
 		"too few of the directors":          func(v *decide.View) { delete(v.Tally.Votes, "b") },
 	} {
-		v, s := ready(2, 1), Status{Primary: "db1", Failover: new(AutoFailover)}
+		v := ready(2, 1)
+		s := Status{Primary: "db1", Failover: new(AutoFailover)}
 		change(v)
 		explain(v, &s, "")
-		if ok := want == ""; s.Failover.Ready != ok || (len(s.Problems) == 0) != ok || !strings.Contains(s.Failover.Reason, want) {
+
+		ok := want == ""
+		if s.Failover.Ready != ok || (len(s.Problems) == 0) != ok || !strings.Contains(s.Failover.Reason, want) {
 			t.Errorf("got %+v and %v, want %q", s.Failover, s.Problems, want)
 		}
 	}

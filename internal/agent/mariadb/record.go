@@ -33,17 +33,26 @@ func readRecord(ctx context.Context, s *session.Session) (topology.Record, error
 	if r.Uint("format") > recordFormat {
 		return topology.Record{}, session.UnsupportedError{Err: fmt.Errorf("a newer Drover manages this server (format %s): upgrade Drover here", r["format"])}
 	}
+
 	fork, err := gtid.Parse(r["fork"])
 	if err != nil {
 		return topology.Record{}, err
 	}
+
 	rec := topology.Record{
-		Epoch: r.Uint("epoch"), Name: r["name"], ServerID: uint32(r.Uint("server_id")), Alone: topology.AloneMode(r.Uint("alone")),
-		Fork: fork, Heartbeat: time.Duration(r.Uint("ms")) * time.Millisecond,
+		Epoch:     r.Uint("epoch"),
+		Name:      r["name"],
+		ServerID:  uint32(r.Uint("server_id")),
+		Alone:     topology.AloneMode(r.Uint("alone")),
+		Fork:      fork,
+		Heartbeat: time.Duration(r.Uint("ms")) * time.Millisecond,
 	}
-	if rec.Notes, err = readNotes(ctx, s); err == nil && !rec.Notes.Get(topology.AckersNote, &rec.Ackers) {
+
+	rec.Notes, err = readNotes(ctx, s)
+	if err == nil && !rec.Notes.Get(topology.AckersNote, &rec.Ackers) {
 		rec.Ackers.Servers, err = readAccountHosts(ctx, s)
 	}
+
 	return rec, err
 }
 
@@ -57,15 +66,16 @@ func (s *server) writeLogged(ctx context.Context, step, statements string, args 
 	return err
 }
 
-// claim records s as the primary in drover.state, with an epoch (promotion number) greater than the argument after. The
-// epoch is at least the Unix time in milliseconds, which only serves to order forced promotions that know nothing of each
-// other.
+// claim records s as the primary in drover.state, with an epoch (promotion number) greater than the
+// argument after. The epoch is at least the Unix time in milliseconds, which only serves to order
+// forced promotions that know nothing of each other.
 func (s *server) claim(ctx context.Context, after uint64, mode topology.AloneMode) error {
 	if s.Stranded() { // its position is the one that counts from now on
 		if err := s.writeLocal(ctx, "drop its mark", "DELETE FROM drover.notes WHERE name=?", topology.StrandedNote); err != nil {
 			return err
 		}
 	}
+
 	return s.writeLogged(ctx, "record the new primary", "REPLACE INTO drover.state (id, format, epoch, name, server_id, alone, fork) VALUES (1, ?, ?, ?, ?, ?, ?)",
 		recordFormat, max(after+1, uint64(time.Now().UnixMilli())), s.Name, s.ID, mode, s.History.String())
 }

@@ -35,6 +35,7 @@ func (c *Cluster) refusalCure(s *server, err error) string {
 	case sqlconn.IsError(err, sqlconn.CodeTooManyConnections):
 		return fmt.Sprintf("%v: close some on %s, also at port %d", err, s.Name, c.config.AdminPort)
 	}
+
 	return fmt.Sprintf("%v: fix that on %s", err, s.Name)
 }
 
@@ -51,17 +52,19 @@ func (c *Cluster) loginProblems() (list []Problem) {
 			list = append(list, problem(s.Name, refusedKind, c.refusalCure(s, err), "refuses the login")...)
 		}
 	}
+
 	return list
 }
 
 const loginEvery = 5 * time.Second
 
-// tryLogins logs in to each connected server once more, at most every loginEvery. The agent's sessions outlive a change of
-// password, but a command or a failover needs new ones.
+// tryLogins logs in to each connected server once more, at most every loginEvery. The agent's
+// sessions outlive a change of password, but a command or a failover needs new ones.
 func (c *Cluster) tryLogins(ctx context.Context) {
 	if time.Since(c.loginsAt) < loginEvery {
 		return
 	}
+
 	c.loginsAt = time.Now()
 	c.servers.usable().inParallel(func(s *server) {
 		second := newServer(s.Member)

@@ -17,6 +17,7 @@ func TestRefusedLoginMovesNothing(t *testing.T) {
 		{"db2 of 2", "db1 is full, db2 dies", refused, ""},
 		{"db2 of 3", "db1 dies, db2 follows db3, db3 is full", "error: db3 refuses the login", ""},
 	}
+
 	play(t, failover(Operator{AcceptLoss: true}), append(scenarios, scenario{"db2 of 2", "db1 is full at GET_LOCK", refused, ""}))
 	play(t, func(ctx context.Context, s *site) (any, error) { return s.PreflightFailover(ctx, "") }, scenarios)
 	play(t, func(ctx context.Context, s *site) (any, error) { return s.Switchover(ctx, "", time.Second) }, scenarios)
@@ -38,6 +39,7 @@ func TestAgentNoticesThatNewLoginsFail(t *testing.T) {
 			seen = append(seen, len(s.loginProblems()))
 			time.Sleep(loginEvery / 2)
 		}
+
 		return seen, nil
 	}, []scenario{{"db1 of 2", "db1 locks the account after 1s, db1 restarts after 6s", "[0 0 1 1 0]", "db1 primary"}})
 }

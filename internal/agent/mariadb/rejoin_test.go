@@ -15,6 +15,7 @@ func rejoin(clone bool) func(context.Context, *site) (any, error) {
 	return func(ctx context.Context, s *site) (any, error) {
 		var told string
 		s.Notify = func(text string) { told += " " + text }
+
 		j, err := s.Rejoin(ctx, clone)
 		switch {
 		case j.Rescued == "":
@@ -22,6 +23,7 @@ func rejoin(clone bool) func(context.Context, *site) (any, error) {
 		case j.Transactions == 0:
 			return "Saved all." + told, err
 		}
+
 		return fmt.Sprintf("Saved %d.%s", j.Transactions, told), err
 	}
 }
@@ -97,7 +99,11 @@ func TestClone(t *testing.T) {
 // killedWhileLoading leaves a journal of format 1.
 func killedWhileLoading(m *mock) {
 	s := m.site
-	s.dumped, m.Cloning, m.Source, m.Witness = m.Record, true, topology.Source{}, false
+	s.dumped = m.Record
+	m.Cloning = true
+	m.Source = topology.Source{}
+	m.Witness = false
+
 	base := filepath.Join(s.config.RescueFolder, s.self.Name+"-clone")
 	must.NoError(s.t, writeText(base+".sql.zst", 0o600, "")) // an empty dump
 	must.NoError(s.t, writeText(base+".json", 0o600, `{"format":1,"history":"0-1-100","position":"0-1-100","source":1,"limits":{"bytes":"1024","trust":"0"}}`))

@@ -11,8 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
-// A repair is an automatic repair step that the agent can safely take on its own database server. A repair never promotes a
-// server, and never drops data.
+// A repair is an automatic repair step that the agent can safely take on its own database server. A
+// repair never promotes a server, and never drops data.
 type repair struct {
 	state, message string // of the event to emit; an empty state emits none
 	needsAll       bool   // it locks all servers, not only this one
@@ -28,10 +28,12 @@ func (c *Cluster) runRepair(ctx context.Context) (repair, error) {
 	if due.do == nil {
 		return repair{}, nil
 	}
+
 	locked := servers{c.self}
 	if due.needsAll {
 		locked = c.servers.usable()
 	}
+
 	ctx, cancel := context.WithTimeout(ctx, session.IdleTimeout)
 	defer cancel()
 	defer locked.inParallel(func(s *server) {
@@ -39,6 +41,7 @@ func (c *Cluster) runRepair(ctx context.Context) (repair, error) {
 			s.markDown(err)
 		}
 	})
+
 	err := locked.lock(ctx, 0)
 	if err == nil && c.nextRepair().message != due.message {
 		return repair{}, nil
@@ -49,14 +52,18 @@ func (c *Cluster) runRepair(ctx context.Context) (repair, error) {
 	if errors.Is(err, errBusy) || errors.Is(err, session.ErrTooSlow) || errors.Is(err, errNotNeeded) {
 		return repair{}, nil
 	}
+
 	return due, err
 }
 
-// nextRepair returns the agent's next automatic repair step for its own server, or the zero repair if none is due. Repairs of
-// replication come first, so that a failing step for MariaDB's event scheduler can't block them.
+// nextRepair returns the agent's next automatic repair step for its own server, or the zero repair
+// if none is due. Repairs of replication come first, so that a failing step for MariaDB's event
+// scheduler can't block them.
 func (c *Cluster) nextRepair() repair {
 	s := c.self
-	switch due, used := c.replicationRepair(), s.schedule().On; {
+	due := c.replicationRepair()
+	used := s.schedule().On
+	switch {
 	case due.do != nil || !s.Usable():
 		return due
 	case s.SuperWritable && (s.Source.Host == "" || s.Source.Port == c.config.AdminPort):
@@ -64,44 +71,67 @@ func (c *Cluster) nextRepair() repair {
 	case c.seen.runsEvents && !s.Writable && s != c.servers.primary():
 		return repair{state: "PARKED", message: "is not the primary, and no longer runs events", do: s.parkEvents}
 	case !c.schedulerGuarded(used):
-		return repair{message: "sets how its scheduler starts", do: func(context.Context) error { return c.guardScheduler(used) }}
+		return repair{
+			message: "sets how its scheduler starts",
+			do:      func(context.Context) error { return c.guardScheduler(used) },
+		}
 	}
+
 	return repair{}
 }
 
 func (c *Cluster) replicationRepair() repair {
-	s, p := c.self, c.servers.writer()
+	s := c.self
+	p := c.servers.writer()
 	switch {
 	case !s.Usable():
+
 	case s == c.servers.primary():
 		return c.primaryRepair()
+
 	case s.Source.Host != "" && s.Source.Port != c.config.AdminPort: // init has yet to take it over
+
 	case s.Writable && !s.SemiSync: // with semi-sync it can't commit, and rejoin deals with it
 		return repair{state: "CLOSED", message: "is not the primary, and is read-only again", do: s.makeReadOnly}
+
 	case p == nil || s.Writable:
+
 	case s.Errant() && c.upkeep.found != nil && !c.servers.needLogsOf(s, c.upkeep.reached):
 		return repair{state: "REPAIRED", message: "has dropped its own FLUSH, ANALYZE or OPTIMIZE from its history", do: func(ctx context.Context) error {
 			found := c.upkeep.found
 			c.upkeep.found = nil // if this fails, the operator runs rejoin
 			return s.dialect.forgetUpkeep(ctx, s, found)
 		}}
+
 	case c.seen.mismatched && !s.Stranded():
-		return repair{message: "has missed transactions of its primary", do: func(ctx context.Context) error { return servers{s}.strandAhead(ctx, p) }}
+		return repair{
+			message: "has missed transactions of its primary",
+			do:      func(ctx context.Context) error { return servers{s}.strandAhead(ctx, p) },
+		}
+
 	case s.Broken() && s.Witness:
 		fault := "has stopped applying"
 		if s.UUID != "" && s.Errant() {
 			fault = "has transactions of its own"
 		}
+
 		return repair{state: "UNPROVEN", message: fault + ", so a failover can't rely on it", do: func(ctx context.Context) error {
 			return s.setWitness(ctx, false)
 		}}
+
 	case s.Broken():
+
 	case s.halfAttached(p):
-		return repair{message: "starts to apply", do: func(ctx context.Context) error { return s.dialect.startApplier(ctx, s) }}
+		return repair{
+			message: "starts to apply",
+			do:      func(ctx context.Context) error { return s.dialect.startApplier(ctx, s) },
+		}
+
 	case s.Follows(p.Address) && s.Source.Running() && (!s.Witness || !s.Acking):
 		return repair{state: "JOINED", message: "has caught up, and acknowledges the commits of " + p.Name, do: func(ctx context.Context) error {
 			return c.makeSelfWitness(ctx, p, time.Second)
 		}}
+
 	case s.holdsUp(p):
 		return repair{state: "FREED", message: "has freed commits whose acknowledgement was lost", do: func(ctx context.Context) error {
 			if stuck, err := s.unstick(ctx, p); stuck {
@@ -109,6 +139,7 @@ func (c *Cluster) replicationRepair() repair {
 			}
 			return errNotNeeded
 		}}
+
 	case s.Source.Applying && !s.Follows(p.Address) && len(s.extraGTIDs(s.sharedHistory(p))) == 0: // it was away during a switchover
 		return repair{state: "MOVED", message: "now replicates from " + p.Name, do: func(ctx context.Context) error {
 			if _, err := c.needWriter(ctx); err != nil {
@@ -117,6 +148,7 @@ func (c *Cluster) replicationRepair() repair {
 			return c.repoint(ctx, s, p)
 		}}
 	}
+
 	return repair{}
 }
 
@@ -125,35 +157,60 @@ func (c *Cluster) primaryRepair() repair {
 	connected := c.servers.where(func(r *server) bool { return r.Follows(s.Address) && r.Source.Applying })
 	switch mode := s.Record.Alone; {
 	case !s.Writable && decide.MayReopen(c.servers.states(), &s.State) == nil:
-		return repair{state: "OPENED", message: "is still the primary, and takes writes again", needsAll: true, do: c.reopen}
+		return repair{
+			state:    "OPENED",
+			message:  "is still the primary, and takes writes again",
+			needsAll: true,
+			do:       c.reopen,
+		}
 	case !s.Writable:
 	case mode == topology.AlonePlanned && len(connected) == 0:
-		return repair{state: "ALONE", message: "commits alone until a replica is back", do: func(ctx context.Context) error { return s.markAlone(ctx, topology.Alone) }}
+		return repair{
+			state:   "ALONE",
+			message: "commits alone until a replica is back",
+			do:      func(ctx context.Context) error { return s.markAlone(ctx, topology.Alone) },
+		}
 	case mode == topology.Alone && s.AckerCount > 0 && len(c.servers.witnesses(s)) > 0, mode == topology.NotAlone && !s.SemiSync:
-		return repair{state: "PROTECTED", message: "waits for a replica at each commit again", do: func(ctx context.Context) error { return c.protect(ctx, s) }}
+		return repair{
+			state:   "PROTECTED",
+			message: "waits for a replica at each commit again",
+			do:      func(ctx context.Context) error { return c.protect(ctx, s) },
+		}
 	case !c.config.AutoFailover && s.Record.Notes[topology.TermsNote] != "" && s.Protected() && s.canCommit():
-		return repair{message: "records that failover is manual", do: func(ctx context.Context) error { return c.endTerms(ctx, s) }}
+		return repair{
+			message: "records that failover is manual",
+			do:      func(ctx context.Context) error { return c.endTerms(ctx, s) },
+		}
 	case c.notesDue(s):
-		return repair{message: "records its replicas and events", do: func(ctx context.Context) error { return c.takeNotes(ctx, s) }}
+		return repair{
+			message: "records its replicas and events",
+			do:      func(ctx context.Context) error { return c.takeNotes(ctx, s) },
+		}
 	}
+
 	return repair{}
 }
 
-// makeSelfWitness makes the local server a semi-sync replica of the primary p, once it has received all that p has committed so
-// far. The caller must hold the local server's advisory lock (GET_LOCK).
+// makeSelfWitness makes the local server a semi-sync replica of the primary p, once it has received
+// all that p has committed so far. The caller must hold the local server's advisory lock
+// (GET_LOCK).
 func (c *Cluster) makeSelfWitness(ctx context.Context, p *server, limit time.Duration) error {
 	if _, err := c.needWriter(ctx); err != nil {
 		return err
 	}
+
 	if !p.SemiSync && p.Record.Alone == topology.NotAlone {
 		return fmt.Errorf("%s has semi-sync off: start its agent, or run drover mariadb alone --end", p.Name)
 	}
+
 	if err := (servers{c.self}).strandAhead(ctx, p); err != nil {
 		return err
 	}
+
 	if err := c.self.becomeWitness(ctx, p.Applied, limit); err != nil {
 		return err
 	}
+
 	_, err := c.self.unstick(ctx, p)
 	return err
 }

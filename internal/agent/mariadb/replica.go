@@ -29,9 +29,11 @@ func (c *Cluster) receiveFrom(ctx context.Context, s, primary *server) error {
 	if err := s.stopReplica(ctx, "stop replication", "SET GLOBAL rpl_semi_sync_master_enabled=0"); err != nil {
 		return err
 	}
+
 	if err := s.refresh(ctx); err != nil {
 		return err
 	}
+
 	_ = s.parkEvents(ctx) // its agent tries again, and reports it
 	return s.dialect.changeSource(ctx, c, s, primary)
 }
@@ -53,6 +55,7 @@ func (mariaDB) changeSource(ctx context.Context, c *Cluster, s, primary *server)
 			return err
 		}
 	}
+
 	return s.Do(ctx, "replicate from "+primary.Name, `CHANGE MASTER TO master_host=?, master_port=?, master_user=?, master_password=?,
 		master_use_gtid=slave_pos, master_connect_retry=1, master_heartbeat_period=1, master_ssl_verify_server_cert=?; START SLAVE`,
 		primary.Address.String(), c.config.AdminPort, replicaAccount, c.secret.password(replicaAccount), s.verifies(primary))
@@ -62,7 +65,12 @@ func (mariaDB) startApplier(context.Context, *server) error { return nil }
 
 // halfAttached reports whether a promotion of p has ended between receiveFrom and startApplier on the MySQL replica s.
 func (s *server) halfAttached(p *server) bool {
-	return s.UUID != "" && s.Follows(p.Address) && s.Record.Epoch < p.Record.Epoch && s.Source.IO != "No" && !s.Source.Applying && !s.Broken()
+	return s.UUID != "" &&
+		s.Follows(p.Address) &&
+		s.Record.Epoch < p.Record.Epoch &&
+		s.Source.IO != "No" &&
+		!s.Source.Applying &&
+		!s.Broken()
 }
 
 func (s *server) setWitness(ctx context.Context, on bool) error {
@@ -96,30 +104,36 @@ func (s *server) awaitReceived(ctx context.Context, position gtid.List, limit ti
 		case s.Source.IO == "No" || time.Since(connected) > connectLimit:
 			return false, fmt.Errorf("%s can't replicate from %s: %q", s.Name, s.Source.Host, s.Source.IOError)
 		}
+
 		return false, nil
 	})
 }
 
-// becomeWitness waits up to limit until the replica s has received position, its primary's current GTID position. It then turns
-// semi-sync on, so that s acknowledges the primary's commits.
+// becomeWitness waits up to limit until the replica s has received position, its primary's current
+// GTID position. It then turns semi-sync on, so that s acknowledges the primary's commits.
 func (s *server) becomeWitness(ctx context.Context, position gtid.List, limit time.Duration) error {
 	if s.Stranded() {
 		return fmt.Errorf("%s: %w", s.Name, errNeedsClone)
 	}
+
 	if err := s.awaitReceived(ctx, position, limit); err != nil || s.Witness && s.Acking {
 		return err
 	}
+
 	if s.Acking {
 		s.Witness = true
 		return s.setWitness(ctx, true)
 	}
+
 	if !s.Source.Applying { // restarting the other thread would discard the relay log
 		return s.applyError()
 	}
+
 	err := s.control(context.WithoutCancel(ctx), "turn semi-sync on", "STOP SLAVE IO_THREAD; "+s.dialect.witnessStatement(true)+"; START SLAVE IO_THREAD")
 	if err != nil {
 		return err
 	}
+
 	return s.awaitReceived(ctx, position, limit)
 }
 
@@ -133,15 +147,19 @@ func (s *server) applyError() error {
 func (c *Cluster) awaitApplied(ctx context.Context, s *server, position gtid.List, limit time.Duration) error {
 	total := int64(s.Applied.Behind(position))
 	c.meter.Begin(s.Name+" is catching up", total, "transactions")
+
 	return session.Poll(ctx, limit, func() (bool, error) {
 		if err := s.refresh(ctx); err != nil {
 			return false, err
 		}
+
 		left := int64(s.Applied.Behind(position))
 		c.meter.Set(total-left, total)
+
 		if left > 0 && !s.Source.Applying {
 			return false, s.applyError()
 		}
+
 		return left == 0, nil
 	})
 }
@@ -154,10 +172,12 @@ func (c *Cluster) applyRelayLog(ctx context.Context, s *server) error {
 			return err
 		}
 	}
+
 	return c.awaitApplied(ctx, s, position, session.Forever)
 }
 
-// resumeRelayLog goes by file and position. With GTIDs, START SLAVE would delete the relay log, the only copy of its commits.
+// resumeRelayLog goes by file and position. With GTIDs, START SLAVE would delete the relay log, the
+// only copy of its commits.
 func (mariaDB) resumeRelayLog(ctx context.Context, s *server) error {
 	return s.Do(ctx, "apply its relay log", "CHANGE MASTER TO master_use_gtid=no, relay_log_file=?, relay_log_pos=?; START SLAVE SQL_THREAD",
 		s.Source.RelayFile, s.Source.RelayPos)

@@ -30,24 +30,33 @@ func (c *Cluster) rescue(ctx context.Context, p *server, j *Joined) (err error) 
 	if databases, err := s.Databases(ctx); err != nil || len(databases) == 0 {
 		return err
 	}
+
 	c.meter.Begin("saving what only "+s.Name+" has", 0, "")
+
 	var t tail
 	if !j.Cloned {
 		if t, err = s.dialect.findTail(ctx, s, s.sharedHistory(p)); err != nil {
 			return fmt.Errorf("%s: read the binary log: %w", s.Name, err)
 		}
 	}
+
 	if len(t.files) > 0 && t.transactions == 0 {
 		return s.dialect.rewind(ctx, s, t, p.History)
 	}
+
 	path := filepath.Join(c.config.RescueFolder, s.Name+time.Now().UTC().Format("-20060102-150405.000")+".sql")
-	if err = os.MkdirAll(c.config.RescueFolder, 0o700); err == nil {
+	err = os.MkdirAll(c.config.RescueFolder, 0o700)
+	if err == nil {
 		err = writeFile(path, 0o600, func(w io.Writer) error { return c.save(ctx, t, j, w) })
 	}
 	if err != nil {
 		return fmt.Errorf("save the rows of %s: %w; its data is unchanged", s.Name, err)
 	}
-	j.Cloned, j.Rescued, j.Transactions = true, path, t.transactions
+
+	j.Cloned = true
+	j.Rescued = path
+	j.Transactions = t.transactions
+
 	return nil
 }
 
@@ -74,13 +83,15 @@ func eventGTIDs(event sqlconn.Row) gtid.List {
 	return list
 }
 
-// findTail returns the end of the binary log of s, from the first transaction that the primary lacks. The argument shared is
-// the GTID history that both servers have. The search starts in the newest log file that begins within that history.
+// findTail returns the end of the binary log of s, from the first transaction that the primary
+// lacks. The argument shared is the GTID history that both servers have. The search starts in the
+// newest log file that begins within that history.
 func (mariaDB) findTail(ctx context.Context, s *server, shared gtid.List) (tail, error) {
 	files, err := s.Column(ctx, "Log_name", "SHOW BINARY LOGS")
 	if err != nil {
 		return tail{}, err
 	}
+
 	for i, file := range slices.Backward(files) {
 		within := false
 		err := s.Each(ctx, func(event sqlconn.Row) {
@@ -89,16 +100,18 @@ func (mariaDB) findTail(ctx context.Context, s *server, shared gtid.List) (tail,
 		if err != nil {
 			return tail{}, err
 		}
+
 		if within {
 			return s.readTail(ctx, files[i:], shared), ctx.Err()
 		}
 	}
+
 	return tail{}, nil
 }
 
-// readTail searches the given binary logs for the first transaction that is not in the history shared with the primary. It
-// counts the transactions from there, except heartbeats. It returns an empty tail if a file is damaged, as after a full
-// disk.
+// readTail searches the given binary logs for the first transaction that is not in the history
+// shared with the primary. It counts the transactions from there, except heartbeats. It returns an
+// empty tail if a file is damaged, as after a full disk.
 func (s *server) readTail(ctx context.Context, files []string, shared gtid.List) (t tail) {
 	for i, file := range files {
 		counted := true
@@ -106,7 +119,8 @@ func (s *server) readTail(ctx context.Context, files []string, shared gtid.List)
 			switch kind := event["Event_type"]; {
 			case kind == "Gtid":
 				if t.files == nil && len(shared.Lacks(eventGTIDs(event))) > 0 {
-					t.files, t.offset = files[i:], event.Uint("Pos")
+					t.files = files[i:]
+					t.offset = event.Uint("Pos")
 				}
 				counted = t.files == nil
 			case counted:
@@ -119,18 +133,22 @@ func (s *server) readTail(ctx context.Context, files []string, shared gtid.List)
 			return tail{}
 		}
 	}
+
 	return t
 }
 
-// rewind resets the GTID history of s to before its errant transactions t, which must all be heartbeats. The data needs no
-// undoing, because the primary's next heartbeat overwrites the row in drover.heartbeat.
+// rewind resets the GTID history of s to before its errant transactions t, which must all be
+// heartbeats. The data needs no undoing, because the primary's next heartbeat overwrites the row in
+// drover.heartbeat.
 func (m mariaDB) rewind(ctx context.Context, s *server, t tail, history gtid.List) error {
 	position, err := s.PositionAt(ctx, t.files[0], t.offset)
 	if err != nil {
 		return err
 	}
+
 	if err := s.forgetHistory(ctx); err != nil {
 		return err
 	}
+
 	return m.setHistory(ctx, s, history, position)
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/mariadb/decide"
 )
 
-// maxRescues is how many failed attempts to rejoin may each leave a file in the rescue folder. More could fill the disk.
+// maxRescues is how many failed attempts to rejoin may each leave a file in the rescue folder. More
+// could fill the disk.
 const maxRescues = 3
 
 // A rescuedError is the error of a rejoin that has saved data before it failed.
@@ -32,8 +33,8 @@ func (r *retry) allows(now time.Time, a decide.Action, epoch uint64) bool {
 	return r.rescues < maxRescues && !now.Before(r.notBefore)
 }
 
-// record records the result of an attempt. Even a success needs a pause, until the samples show it. A failed rejoin may have
-// copied all data, so its pause doubles, up to about an hour.
+// record records the result of an attempt. Even a success needs a pause, until the samples show it.
+// A failed rejoin may have copied all data, so its pause doubles, up to about an hour.
 func (r *retry) record(now time.Time, err error) {
 	pause := decideEvery
 	if err != nil {
@@ -41,10 +42,12 @@ func (r *retry) record(now time.Time, err error) {
 		if r.action == decide.Rejoin {
 			pause <<= min(r.failures, 12)
 		}
+
 		r.failures++
 		if _, ok := errors.AsType[rescuedError](err); ok {
 			r.rescues++
 		}
 	}
+
 	r.notBefore = now.Add(pause)
 }

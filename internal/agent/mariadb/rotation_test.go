@@ -39,13 +39,17 @@ func (s *site) watchFor(list ...string) *[]string {
 // follow returns a command that takes a step on a server whose accounts have these secrets.
 func follow(c secrets.Change, have ...secret) func(context.Context, *site) (any, error) {
 	return func(ctx context.Context, s *site) (any, error) {
-		p, m, values := &part{host: daemon.Host{State: s.t.TempDir()}}, s.at(s.self.Name), c.Values()
+		p := &part{host: daemon.Host{State: s.t.TempDir()}}
+		m := s.at(s.self.Name)
+		values := c.Values()
 		s.secret = secret(values[0])
 		must.NoError(s.t, os.WriteFile(s.config.SecretFile+".next", []byte(values[len(values)-1]), 0o600))
+
 		var hashes string
 		for _, value := range have {
 			hashes += value.hash(adminAccount)
 		}
+
 		m.answers["Priv hashes"] = result("user", adminAccount, "hashes", hashes)
 		m.answers["WHERE user IN"] = []sqlconn.Row{{"id": "7", "host": "192.0.2.9:1"}, {"id": "8", "host": s.mocks[1].Address.String() + ":1"}}
 		login := "master_password='" + s.secret.password(replicaAccount)
@@ -54,10 +58,12 @@ func follow(c secrets.Change, have ...secret) func(context.Context, *site) (any,
 		if p.AppliedSecret("", c) == nil {
 			return nil, errors.New("confirmed too early")
 		}
+
 		problems := p.followSecrets(ctx, s.Cluster)
 		if err := p.AppliedSecret("", c); err != nil {
 			return nil, fmt.Errorf("%d problems: %w", len(problems), err)
 		}
+
 		again := s.watchFor("again", login)
 		p.followSecrets(ctx, s.Cluster)
 		return strings.Join(append(*seen, *again...), " "), nil
@@ -72,6 +78,7 @@ func TestFollowSecrets(t *testing.T) {
 		{"db2 of 2", "db2 dies", "error: 0 problems: can't reach", ""},
 		{"db2 of 2", "db2 refuses ALTER USER", "error: 1 problems: db2: change the password", ""},
 	})
+
 	play(t, follow(changeAt(cluster.Use), oldSecret, rotatedSecret), []scenario{
 		{"db1 of 2", "", "", ""},
 		{"db2 of 2", "", "login", ""},
@@ -82,6 +89,7 @@ func TestFollowSecrets(t *testing.T) {
 		{"db2 of 2", "db2 lags, db1 commits", "error: 0 problems: its replication lags", ""},
 		{"db2 of 2", "db1 is busy, db2 lags at STOP SLAVE", "error: lags", "db2 follows db1 witness behind"},
 	})
+
 	play(t, follow(changeAt(cluster.Retire), oldSecret, rotatedSecret), []scenario{
 		{"db1 of 2", "", "alter stranger", ""},
 		{"db1 of 2", "db2 has another secret", "alter stranger db2", ""},
@@ -111,6 +119,7 @@ func TestCheckAndVerifySecret(t *testing.T) {
 		{"db2 of 2", "db2 stops applying", "error: does not replicate", ""},
 		{"db2 of 2", "db1 has another secret", "error: db1 does not follow", ""},
 	})
+
 	for want, old := range map[string]error{"still accepts": nil, "EOF": io.EOF, "<nil>": &mysql.MySQLError{Number: sqlconn.CodeAccessDenied}} {
 		err := verifyLogins("db1", true, changeAt(cluster.Retire), func(value string) error { return map[secret]error{oldSecret: old}[secret(value)] })
 		if !strings.Contains(fmt.Sprint(err), want) {

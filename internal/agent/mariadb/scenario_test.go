@@ -34,17 +34,21 @@ func play(t *testing.T, command func(context.Context, *site) (any, error), scena
 			synctest.Test(t, func(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
+
 				s := newSite(t, config, c.layout)
 				s.injectAll(c.story)
 				before := s.states()
 				value, err := command(ctx, s)
 				must.NoError(t, ctx.Err())
+
 				got := fmt.Sprint(value)
-				if part, fails := strings.CutPrefix(c.want, "error: "); fails && strings.Contains(fmt.Sprint(err), part) {
+				part, fails := strings.CutPrefix(c.want, "error: ")
+				if fails && strings.Contains(fmt.Sprint(err), part) {
 					got = c.want
 				} else if err != nil {
 					got = "error: " + err.Error()
 				}
+
 				changes := slices.DeleteFunc(s.states(), func(state string) bool { return slices.Contains(before, state) })
 				if diff := cmp.Diff([]string{c.want, c.changes}, []string{got, strings.Join(changes, ", ")}); diff != "" {
 					t.Errorf("(-want +got):\n%s", diff)
@@ -57,6 +61,7 @@ func play(t *testing.T, command func(context.Context, *site) (any, error), scena
 func (s *site) injectAll(story string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	for step := range strings.SplitSeq(story, ", ") {
 		if step != "" {
 			s.inject(step)
@@ -67,29 +72,36 @@ func (s *site) injectAll(story string) {
 func (s *site) states() (all []string) {
 	s.mu.Lock()
 	s.advance()
+
 	for _, m := range s.mocks {
 		all = append(all, m.String())
 	}
 	s.mu.Unlock()
+
 	if s.machines != nil {
 		q := s.quorumOver(s.machines.Director())
 		m := q.Tally(q.list(s.t.Context())).Motion
 		all = append(all, strings.TrimSpace(fmt.Sprint(when(m.Epoch > 6, "new epoch "), "round ", m.Round, " ", m.Outcome)))
 	}
+
 	return all
 }
 
 // automate turns failover auto on, in a cluster with one arbiter. db1 has announced its first term.
 func (s *site) automate() {
 	s.machines = clustertest.New(s.t)
-	session, folder := s.machines.Director(), s.t.TempDir()
+	session := s.machines.Director()
+	folder := s.t.TempDir()
 	var voter sync.WaitGroup
 	s.t.Cleanup(voter.Wait)
+
 	voter.Go(func() { arbiter.Run(s.t.Context(), session, folder, slog.New(slog.DiscardHandler)) })
 	s.config.AutoFailover, s.quorum = true, s.quorumOver(session)
+
 	for _, m := range s.mocks {
 		m.note(topology.TermsNote, topology.EncodeNote(topology.Terms{Round: 1, Arbiters: []string{session.Self().ID}}))
 	}
+
 	s.propose(5, 1, arbiter.Open)
 }
 

@@ -33,12 +33,15 @@ func readSecret(path string) (secret, error) {
 	if err != nil {
 		return "", fmt.Errorf("read the secret, which needs root: %w", err)
 	}
+
 	if info, err := os.Stat(path); err == nil && info.Mode().Perm()&0o077 != 0 {
 		return "", fmt.Errorf("other users can access the secret: run chmod 600 %s", path)
 	}
+
 	if !strings.HasPrefix(s, secretVersion) || len(s) < len(secretVersion)+26 {
 		return "", fmt.Errorf("%s is damaged or from a newer Drover: copy it from the primary again", path)
 	}
+
 	return secret(s), nil
 }
 

@@ -26,13 +26,16 @@ func (c *Config) SharesSecret() bool {
 
 // awaitSecret reads the secret. If the cluster is to bring it, awaitSecret waits up to secretTimeout for it.
 func (c *Cluster) awaitSecret(ctx context.Context) (s secret, err error) {
-	if s, err = readSecret(c.config.SecretFile); !errors.Is(err, errNoSecret) || !c.config.SharesSecret() {
+	s, err = readSecret(c.config.SecretFile)
+	if !errors.Is(err, errNoSecret) || !c.config.SharesSecret() {
 		return s, err
 	}
+
 	c.meter.Begin("waiting for the primary's secret", 0, "")
 	_ = session.Poll(ctx, secretTimeout, func() (bool, error) { // err says what is missing
 		s, err = readSecret(c.config.SecretFile)
 		return !errors.Is(err, errNoSecret), nil
 	})
+
 	return s, err
 }

@@ -27,8 +27,9 @@ func newServer(m Member) *server {
 	return &server{State: topology.State{Member: m, Err: errNotConnected}}
 }
 
-// verifies reports whether s and its client programs can verify the TLS certificate of the other server. That needs TLS and
-// MariaDB 11.4 or later on both. From 11.4 on clients verify by default, and 10.11 has no TLS by default.
+// verifies reports whether s and its client programs can verify the TLS certificate of the other
+// server. That needs TLS and MariaDB 11.4 or later on both. From 11.4 on clients verify by default,
+// and 10.11 has no TLS by default.
 func (s *server) verifies(other *server) bool { return s.VerifiableTLS && other.VerifiableTLS }
 
 // refresh refreshes s.Facts. If that fails, it sets s.Err, and the server counts as down until it is reconnected.
@@ -38,9 +39,11 @@ func (s *server) refresh(ctx context.Context) error {
 		defer cancel()
 		s.Batch(ctx, &s.polls.facts, func(ctx context.Context) { s.Facts, s.Err = s.dialect.readFacts(ctx, s.Session) })
 	}
+
 	if s.Err != nil {
 		return fmt.Errorf("%s: %s", s.Name, session.Brief(s.Err))
 	}
+
 	return nil
 }
 
@@ -49,11 +52,14 @@ func (mariaDB) readFacts(ctx context.Context, s *session.Session) (f topology.Fa
 	if err != nil {
 		return topology.Facts{}, err
 	}
+
 	received, err := gtid.Parse(r["Gtid_IO_Pos"])
 	if err != nil {
 		return topology.Facts{}, err
 	}
+
 	f.Source = newSource(r, received, r["Using_Gtid"] == "Slave_Pos")
+
 	v, err := s.One(ctx, `SELECT @@global.server_id id, @@read_only IN ('0', 'OFF') writable, @@rpl_semi_sync_master_enabled semi,
 		@@rpl_semi_sync_slave_enabled witness, @@gtid_binlog_pos binlog, @@gtid_slave_pos slave, @@gtid_binlog_state state,
 		@@have_ssl tls,
@@ -61,39 +67,64 @@ func (mariaDB) readFacts(ctx context.Context, s *session.Session) (f topology.Fa
 	if err != nil {
 		return topology.Facts{}, err
 	}
+
 	if err := readSemiSync(ctx, s, v, &f); err != nil {
 		return topology.Facts{}, err
 	}
-	f.ID, f.Writable, f.Cloning = uint32(v.Uint("id")), v["writable"] == "1", v["cloning"] == "1"
+
+	f.ID = uint32(v.Uint("id"))
+	f.Writable = v["writable"] == "1"
+	f.Cloning = v["cloning"] == "1"
 	f.VerifiableTLS = s.Version.AtLeast(11, 4, 0) && v["tls"] == "YES"
+
 	binlog, err1 := gtid.Parse(v["binlog"])
 	slave, err2 := gtid.Parse(v["slave"])
 	state, err3 := gtid.Parse(v["state"])
-	f.SlavePos, f.Applied, f.History = slave, gtid.Farthest(binlog, slave), append(state, state.Lacks(slave)...)
+
+	f.SlavePos = slave
+	f.Applied = gtid.Farthest(binlog, slave)
+	f.History = append(state, state.Lacks(slave)...)
+
 	if !f.Cloning {
 		f.Record, err = readRecord(ctx, s)
 	}
+
 	if err := errors.Join(err, err1, err2, err3); err != nil {
 		return topology.Facts{}, err
 	}
+
 	return f, nil
 }
 
 // readSemiSync sets the facts about semi-sync. v has the two variables that enable it, as semi and witness.
 func readSemiSync(ctx context.Context, s *session.Session, v sqlconn.Row, f *topology.Facts) error {
 	status, err := s.Variables(ctx, "SHOW GLOBAL STATUS LIKE 'Rpl_semi_sync%'")
-	f.SemiSync, f.Witness = v["semi"] == "1" && status[s.Spell("Rpl_semi_sync_master_status")] == "ON", v["witness"] == "1"
-	f.AckerCount, f.Acking = int(status.Uint(s.Spell("Rpl_semi_sync_master_clients"))), status[s.Spell("Rpl_semi_sync_slave_status")] == "ON"
+	f.SemiSync = v["semi"] == "1" && status[s.Spell("Rpl_semi_sync_master_status")] == "ON"
+	f.Witness = v["witness"] == "1"
+	f.AckerCount = int(status.Uint(s.Spell("Rpl_semi_sync_master_clients")))
+	f.Acking = status[s.Spell("Rpl_semi_sync_slave_status")] == "ON"
 	f.Waiting = status.Uint(s.Spell("Rpl_semi_sync_master_wait_sessions")) > 0
+
 	return err
 }
 
 func newSource(r sqlconn.Row, received gtid.List, byGTID bool) topology.Source {
 	return topology.Source{
-		Host: r["Master_Host"], Port: int(r.Uint("Master_Port")), ID: uint32(r.Uint("Master_Server_Id")),
-		IO: r["Slave_IO_Running"], Applying: r["Slave_SQL_Running"] == "Yes", ByGTID: byGTID, Received: received, Filter: filterIn(r),
-		IOErrno: r.Uint("Last_IO_Errno"), IOError: r["Last_IO_Error"], SQLError: r["Last_SQL_Error"],
-		RelayFile: r["Relay_Log_File"], RelayPos: r.Uint("Relay_Log_Pos"), LogFile: r["Master_Log_File"], LogPos: r.Uint("Read_Master_Log_Pos"),
+		Host:      r["Master_Host"],
+		Port:      int(r.Uint("Master_Port")),
+		ID:        uint32(r.Uint("Master_Server_Id")),
+		IO:        r["Slave_IO_Running"],
+		Applying:  r["Slave_SQL_Running"] == "Yes",
+		ByGTID:    byGTID,
+		Received:  received,
+		Filter:    filterIn(r),
+		IOErrno:   r.Uint("Last_IO_Errno"),
+		IOError:   r["Last_IO_Error"],
+		SQLError:  r["Last_SQL_Error"],
+		RelayFile: r["Relay_Log_File"],
+		RelayPos:  r.Uint("Relay_Log_Pos"),
+		LogFile:   r["Master_Log_File"],
+		LogPos:    r.Uint("Read_Master_Log_Pos"),
 	}
 }
 
@@ -111,8 +142,9 @@ func filterIn(r sqlconn.Row) string {
 	return ""
 }
 
-// sharedHistory returns the part of the primary's GTID history that s may legitimately have. That is all of it, unless s has missed
-// this primary's promotion. Then it is the history at the time of the promotion.
+// sharedHistory returns the part of the primary's GTID history that s may legitimately have. That
+// is all of it, unless s has missed this primary's promotion. Then it is the history at the time of
+// the promotion.
 func (s *server) sharedHistory(primary *server) gtid.List {
 	if s.Usable() && s.Record.Epoch < primary.Record.Epoch && !s.Follows(primary.Address) {
 		return primary.Record.Fork
@@ -120,11 +152,13 @@ func (s *server) sharedHistory(primary *server) gtid.List {
 	return primary.History
 }
 
-// extraGTIDs returns the GTIDs in the history of s that the given history lacks. Each is the last of a run of transactions that
-// only s has.
+// extraGTIDs returns the GTIDs in the history of s that the given history lacks. Each is the last
+// of a run of transactions that only s has.
 func (s *server) extraGTIDs(history gtid.List) gtid.List {
 	if s.History.IsSet() {
 		return history.Lacks(s.History)
 	}
-	return slices.DeleteFunc(history.Lacks(s.History), func(g gtid.ID) bool { return g.Server != s.ID && !slices.Contains(s.Applied, g) })
+	return slices.DeleteFunc(history.Lacks(s.History), func(g gtid.ID) bool {
+		return g.Server != s.ID && !slices.Contains(s.Applied, g)
+	})
 }

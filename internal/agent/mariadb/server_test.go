@@ -13,7 +13,9 @@ import (
 func TestOwnAfterRestore(t *testing.T) {
 	l := healthy(2)
 	topologytest.SetPosition(&l[0].Facts, 500)
-	l[0].Record.Epoch, l[0].Record.Fork, l[1].Source.Host = 6, gtid.List{{Domain: 0, Server: 1, Seq: 50}}, ""
+	l[0].Record.Epoch = 6
+	l[0].Record.Fork = gtid.List{{Domain: 0, Server: 1, Seq: 50}}
+	l[1].Source.Host = ""
 	if got := l[1].extraGTIDs(l[1].sharedHistory(l[0])).String(); got != "0-1-100" {
 		t.Errorf("own transactions: %q", got)
 	}

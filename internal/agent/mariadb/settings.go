@@ -22,8 +22,8 @@ var atStart = []setting{
 	{"rpl_semi_sync_slave_enabled", "OFF", "Drover turns this on once a replica has caught up. Failover relies on that."},
 }
 
-// purgeSetting lets a server without replicas purge its binary logs. MariaDB has it from 11.4 on, and needs no restart for
-// it. With the prefix loose, older servers ignore it until their upgrade.
+// purgeSetting lets a server without replicas purge its binary logs. MariaDB has it from 11.4 on,
+// and needs no restart for it. With the prefix loose, older servers ignore it until their upgrade.
 var purgeSetting = setting{"loose_slave_connections_needed_for_purge", "0", "Let binary logs expire on replicas too, although no server replicates from them."}
 
 func (s *server) letLogsExpire(ctx context.Context) error {
@@ -41,11 +41,13 @@ func (s *server) settingsInForce(ctx context.Context) (sqlconn.Row, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	if _, known := now["skip_slave_start"]; !known && now["skip_replica_start"] == "" {
 		// A server in a container hides its options. Init writes this setting anyway, and the next start applies it.
 		options, _ := startOptions(ctx, now["pid_file"], "--mysqld")
 		now["skip_slave_start"] = skipsSlaveStart(options)
 	}
+
 	return now, nil
 }
 
@@ -76,10 +78,12 @@ func (c *Cluster) settings(now sqlconn.Row, skipNames bool) []setting {
 	if id == "1" && c.self.Source.Host == "" && len(c.self.History) == 0 {
 		id = fmt.Sprint(c.freeID())
 	}
+
 	list := append([]setting{{"server_id", id, "Differs on every server."}}, c.self.dialect.settings(c, now)...)
 	if skipNames {
 		list = append(list, setting{"skip_name_resolve", "ON", "Logins do not wait for DNS. Accounts name addresses, not host names."})
 	}
+
 	return list
 }
 
@@ -120,6 +124,7 @@ func current(now sqlconn.Row, name string) string {
 	case "bind_address":
 		return cmp.Or(now[name], "*")
 	}
+
 	return now[name]
 }
 
@@ -145,11 +150,13 @@ func optionFile(d dialect, list []setting) string {
 	group, startup := d.startup()
 	var b strings.Builder
 	b.WriteString(optionFileHead + "[" + group + "]\n")
+
 	for _, s := range slices.Concat(list, startup) {
 		if strings.ContainsAny(s.value, " #\\\"'") {
 			s.value = strconv.Quote(s.value)
 		}
 		fmt.Fprintf(&b, "\n# %s\n%s = %s\n", s.why, s.name, s.value)
 	}
+
 	return b.String()
 }

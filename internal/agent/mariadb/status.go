@@ -49,6 +49,7 @@ type ServerStatus = wire.DatabaseServer
 // replicas advance.
 func (c *Cluster) Status(ctx context.Context) Status {
 	c.probeAll(ctx)
+
 	beating := false
 	if p := c.servers.writer(); p != nil {
 		before := p.Record.Heartbeat
@@ -56,14 +57,17 @@ func (c *Cluster) Status(ctx context.Context) Status {
 			err := p.refresh(ctx)
 			return p.Record.Heartbeat != before, err
 		}) == nil
+
 		_ = sleep.For(ctx, beatEvery/10) // or the beat that was just written would count as lag
 		c.servers.usable().inParallel(func(s *server) { _ = s.refresh(ctx) })
 	}
+
 	c.awaitStalls(ctx)
 	c.inspect(ctx)
 	status := c.describe(beating)
 	c.explainFailover(ctx, &status, "", func(q *quorum) store.State { return q.list(ctx) })
 	c.reword(&status)
+
 	return status
 }
 
@@ -71,15 +75,21 @@ func (c *Cluster) describe(beating bool) Status {
 	p := c.servers.primary()
 	status := Status{Primary: c.servers.latest().Name, Writes: c.writes(), Problems: []Problem{}, Self: c.self.Member}
 	status.Problems = append(status.Problems, c.primaryProblems(status.Writes, beating)...)
+
 	at := 0
 	if status.Writes == WritesStopped || status.Writes == WritesWaiting { // the report takes the first problem for the cause
 		at = len(status.Problems)
 	}
+
 	status.Problems = slices.Insert(status.Problems, at, c.loginProblems()...)
 	for _, s := range c.servers {
 		line := ServerStatus{
-			Member: s.Member, Role: c.servers.role(s), Writable: s.Writable, Replicating: s.Source.Running(),
-			SemiSync: s.SemiSync || s.Witness && s.Acking && s.Source.IO == "Yes", Position: s.Applied.String(),
+			Member:      s.Member,
+			Role:        c.servers.role(s),
+			Writable:    s.Writable,
+			Replicating: s.Source.Running(),
+			SemiSync:    s.SemiSync || s.Witness && s.Acking && s.Source.IO == "Yes",
+			Position:    s.Applied.String(),
 		}
 		if line.Role == RoleReplica && p != nil {
 			line.Behind = new(s.Applied.Behind(p.Applied))
@@ -87,21 +97,26 @@ func (c *Cluster) describe(beating bool) Status {
 				line.Lag = new(max(0, p.Record.Heartbeat-s.Record.Heartbeat).Seconds())
 			}
 		}
+
 		status.Servers = append(status.Servers, line)
 		status.Problems = append(status.Problems, c.serverProblems(s, &line)...)
 	}
+
 	status.Problems = append(append(status.Problems, c.verifyProblems()...), c.seen.problems...)
 	return status
 }
 
 func (c *Cluster) writes() Writes {
-	p, unseen := c.servers.writer(), len(c.servers.refusing()) > 0
+	p := c.servers.writer()
+	unseen := len(c.servers.refusing()) > 0
 	if p == nil && unseen {
 		return WritesUnknown
 	}
+
 	if p == nil {
 		return WritesStopped
 	}
+
 	acking := c.servers.where(func(s *server) bool {
 		return s.Follows(p.Address) && s.Acking && s.Source.IO == "Yes" && !s.aheadOf(p) && !c.standsStill(s)
 	})
@@ -116,6 +131,7 @@ func (c *Cluster) writes() Writes {
 	case len(acking) == 0:
 		return WritesWaiting
 	}
+
 	return WritesProtected
 }
 
@@ -134,5 +150,6 @@ func (l servers) role(s *server) Role {
 	case s.Source.Host == "":
 		return RoleDetached
 	}
+
 	return RoleReplica
 }

@@ -16,14 +16,17 @@ func TestStatus(t *testing.T) {
 		for _, p := range status.Problems {
 			words = append(words, p.Server+" "+p.Kind)
 		}
+
 		for _, line := range status.Servers {
 			if line.Behind != nil && *line.Behind > 0 {
 				words = append(words, line.Name+" behind")
 			}
 		}
+
 		if status.Failover != nil {
 			words = append(words, status.Failover.Reason)
 		}
+
 		return strings.Join(words, ", "), nil
 	}, []scenario{
 		{"db2 of 3", "", "protected", ""},
@@ -47,10 +50,12 @@ func TestStatus(t *testing.T) {
 }
 
 func TestStatusNamesTheFailedAction(t *testing.T) {
-	v, s := ready(2, 1), Status{Failover: new(AutoFailover)}
+	v := ready(2, 1)
+	s := Status{Failover: new(AutoFailover)}
 	topologytest.Kill(v.Servers[0])
 	v.LeaseHolder = ""
-	if explain(v, &s, "can't replace the primary"); s.Failover.Reason != "can't replace the primary" {
+	explain(v, &s, "can't replace the primary")
+	if s.Failover.Reason != "can't replace the primary" {
 		t.Errorf("got the reason %q", s.Failover.Reason)
 	}
 }

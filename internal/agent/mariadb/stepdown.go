@@ -18,25 +18,33 @@ const (
 	stepDownCatchUp  = 15 * time.Second
 )
 
-// StepDown moves the primary to another server if it is the local one, before that stops or is worked on. It does nothing, and
-// returns a Move without Changed, unless failover is automatic. It also does nothing while the cluster is paused, or while
-// Drover itself restarts the server. The function unused lists the servers that a director would send no writes to.
+// StepDown moves the primary to another server if it is the local one, before that stops or is
+// worked on. It does nothing, and returns a Move without Changed, unless failover is automatic. It
+// also does nothing while the cluster is paused, or while Drover itself restarts the server. The
+// function unused lists the servers that a director would send no writes to.
 func (c *Cluster) StepDown(ctx context.Context, unused func(context.Context) wire.Unused) (Move, error) {
 	if !c.mayStepDown() {
 		return Move{}, nil
 	}
-	if c.probe(ctx, c.self); !c.self.ClaimsPrimary() || !c.self.Writable {
+
+	c.probe(ctx, c.self)
+	if !c.self.ClaimsPrimary() || !c.self.Writable {
 		return Move{}, nil
 	}
+
 	for begin := time.Now(); ; {
 		avoid := unused(ctx)
-		if c.probeAll(ctx); c.servers.writer() != c.self {
+		c.probeAll(ctx)
+
+		if c.servers.writer() != c.self {
 			return Move{}, ctx.Err()
 		}
+
 		next, err := c.servers.bestSuccessor(c.self, avoid)
 		if err == nil {
 			return c.Switchover(ctx, next.Name, stepDownCatchUp)
 		}
+
 		if len(c.servers.usable()) == 1 || time.Since(begin) > successorTimeout || sleep.For(ctx, watchEvery/4) != nil {
 			return Move{}, fmt.Errorf("%s stays the primary: %w", c.self.Name, err)
 		}
@@ -48,36 +56,46 @@ func (l servers) bestSuccessor(old *server, avoid wire.Unused) (best *server, er
 	if _, err := l.successor(old, ""); err != nil {
 		return nil, err
 	}
+
 	for _, s := range l.without(old) {
 		if _, unfit := l.successor(old, s.Name); unfit != nil {
 			continue
 		}
+
 		if refusal := avoid.Check(s.Name); refusal != nil {
 			err = refusal
 		} else if best == nil || best.Applied.Behind(s.Applied) > 0 {
 			best = s
 		}
 	}
+
 	if best == nil {
 		return nil, err
 	}
+
 	return best, nil
 }
 
-// StandAside lets the primary commit alone if the local server, which is about to stop, is the last replica that acknowledges.
-// Otherwise writes would wait until the cluster has noticed the stop. It returns the primary's name, or "" if it did nothing.
+// StandAside lets the primary commit alone if the local server, which is about to stop, is the last
+// replica that acknowledges. Otherwise writes would wait until the cluster has noticed the stop. It
+// returns the primary's name, or "" if it did nothing.
 func (c *Cluster) StandAside(ctx context.Context) (string, error) {
 	if !c.mayStepDown() || c.config.NeverAlone {
 		return "", nil
 	}
-	if c.probe(ctx, c.self); !c.self.Witness {
+
+	c.probe(ctx, c.self)
+	if !c.self.Witness {
 		return "", nil
 	}
+
 	c.Close() // locks are taken in order
 	c.probeAll(ctx)
+
 	if p := c.servers.writer(); p == nil || len(c.servers.silent()) > 0 || !c.soleWitness(p) {
 		return "", nil
 	}
+
 	return c.Alone(ctx, false)
 }
 
@@ -89,9 +107,9 @@ func (c *Cluster) mayStepDown() bool {
 	return err != nil || !q.session.Roster().Paused // a switchover needs no cluster
 }
 
-// markRestart marks the next stop of the local server as Drover's own, until end is called or the process ends. The mark is a
-// lock on the secret's file, which only root can open. It is fcntl's, because a rejoin restarts the server while it holds
-// that file's flock.
+// markRestart marks the next stop of the local server as Drover's own, until end is called or the
+// process ends. The mark is a lock on the secret's file, which only root can open. It is fcntl's,
+// because a rejoin restarts the server while it holds that file's flock.
 func (c *Config) markRestart() (end func()) {
 	f, err := os.Open(c.SecretFile)
 	if err != nil {
@@ -107,6 +125,7 @@ func (c *Config) restarting() bool {
 		return false
 	}
 	defer f.Close()
+
 	mark := unix.Flock_t{Type: unix.F_WRLCK}
 	return unix.FcntlFlock(f.Fd(), unix.F_OFD_GETLK, &mark) == nil && mark.Type != unix.F_UNLCK
 }

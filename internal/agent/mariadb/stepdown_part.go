@@ -25,7 +25,13 @@ func (p *part) lastUnused() wire.Unused {
 }
 
 func (p *part) stepDownRoute() control.Route {
-	op := control.Op{Pattern: "POST /v1/mariadb/step-down", Name: "stepDown", Role: control.Operator, Summary: "Move the primary away from this server"}
+	op := control.Op{
+		Pattern: "POST /v1/mariadb/step-down",
+		Name:    "stepDown",
+		Role:    control.Operator,
+		Summary: "Move the primary away from this server",
+	}
+
 	return control.Typed(op, func(ctx context.Context, _ control.None) (Move, error) {
 		move, err := p.stepDown(ctx)
 		if err != nil {
@@ -34,6 +40,7 @@ func (p *part) stepDownRoute() control.Route {
 		if move.Changed {
 			control.Did(ctx, "moved the primary to %s", move.To)
 		}
+
 		return move, nil
 	})
 }
@@ -49,6 +56,7 @@ func (p *part) stepDown(ctx context.Context) (Move, error) {
 	if config == nil || !config.AutoFailover {
 		return Move{}, nil
 	}
+
 	c, err := Open(*config, nil)
 	if errors.Is(err, errNoSecret) {
 		return Move{}, nil
@@ -57,6 +65,7 @@ func (p *part) stepDown(ctx context.Context) (Move, error) {
 		return Move{}, err
 	}
 	defer c.Close()
+
 	// A switchover that is cut short would leave the site without a primary.
 	move, err := c.StepDown(context.WithoutCancel(ctx), func(ctx context.Context) (list wire.Unused) {
 		if d, ok := p.host.Part("directors").(directors); ok {
@@ -64,10 +73,17 @@ func (p *part) stepDown(ctx context.Context) (Move, error) {
 		}
 		return list
 	})
-	if name := c.self.Name; err != nil {
+
+	name := c.self.Name
+	if err != nil {
 		p.host.Emit(daemon.Event{State: "STAYS", Subject: name, Message: name + " could not step down: " + err.Error()})
 	} else if move.Changed {
-		p.host.Emit(daemon.Event{State: "STEPPED_DOWN", Subject: name, Message: name + " has stepped down, and " + move.To + " is the primary"})
+		p.host.Emit(daemon.Event{
+			State:   "STEPPED_DOWN",
+			Subject: name,
+			Message: name + " has stepped down, and " + move.To + " is the primary",
+		})
 	}
+
 	return move, err
 }

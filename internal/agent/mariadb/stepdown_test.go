@@ -18,9 +18,11 @@ func TestOwnRestartIsMarked(t *testing.T) {
 	done, err := c.lockRejoin(t.Context(), 0) // a rejoin restarts an old primary
 	must.NoError(t, err)
 	defer done()
+
 	if c.restarting() {
 		t.Fatal("a rejoin counts as a restart")
 	}
+
 	end := c.markRestart()
 	during := c.restarting()
 	end()

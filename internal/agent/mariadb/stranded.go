@@ -8,28 +8,31 @@ import (
 	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
-// aheadOf reports whether the replica s has a higher position than its primary p, as after RESET MASTER on p. s then
-// receives nothing, and would later skip the transactions that reuse its sequence numbers. The caller must have read the
-// state of p after that of s.
+// aheadOf reports whether the replica s has a higher position than its primary p, as after RESET
+// MASTER on p. s then receives nothing, and would later skip the transactions that reuse its
+// sequence numbers. The caller must have read the state of p after that of s.
 func (s *server) aheadOf(p *server) bool {
 	if p.UUID != "" {
 		return s.Follows(p.Address) && p.Writable && p.Applied.Behind(p.Written(s.Received())) > 0
 	}
+
 	return s.Follows(p.Address) && p.Writable && slices.ContainsFunc(s.Received(), func(g gtid.ID) bool {
 		last := p.Applied.LastSeq(g.Domain)
 		return last > 0 && last < g.Seq
 	})
 }
 
-// skipped reports whether the replica s receives from its MySQL primary p, but lacks transactions that are in no binary log
-// there. By default, a dump of a server with GTIDs turns the log off and adds to gtid_purged, and MySQL compares that set only
-// when a replica connects. The caller must have read the state of s after that of p.
+// skipped reports whether the replica s receives from its MySQL primary p, but lacks transactions
+// that are in no binary log there. By default, a dump of a server with GTIDs turns the log off and
+// adds to gtid_purged, and MySQL compares that set only when a replica connects. The caller must
+// have read the state of s after that of p.
 func (s *server) skipped(p *server) bool {
 	return s.Follows(p.Address) && s.Source.IO == "Yes" && s.Source.ByGTID && s.FullHistory().Behind(p.Purged) > 0
 }
 
-// foreign returns the transactions of the MySQL replica s that its primary p lacks, and that neither of them has written.
-// They come from SET gtid_next, a replayed binary log or a dump. The caller must have read the state of p after that of s.
+// foreign returns the transactions of the MySQL replica s that its primary p lacks, and that
+// neither of them has written. They come from SET gtid_next, a replayed binary log or a dump. The
+// caller must have read the state of p after that of s.
 func (s *server) foreign(p *server) gtid.List {
 	if p.UUID == "" || !s.Follows(p.Address) || !p.Writable {
 		return nil
@@ -40,7 +43,8 @@ func (s *server) foreign(p *server) gtid.List {
 // mismatched reports whether the replica s has missed transactions of its primary p for good.
 func (s *server) mismatched(p *server) bool { return s.aheadOf(p) || s.skipped(p) }
 
-// keepsAll reports whether the replica s applies all that it acknowledges, and has missed nothing of its primary p before.
+// keepsAll reports whether the replica s applies all that it acknowledges, and has missed nothing
+// of its primary p before.
 func (s *server) keepsAll(p *server) bool {
 	return s.Source.Applying && !s.Broken() && !s.skipped(p) && s.Source.Filter == ""
 }
@@ -56,24 +60,31 @@ func (s *server) strand(ctx context.Context) error {
 // strandAhead marks each mismatched replica of the primary p as stranded: it needs a fresh clone. The
 // caller must hold the servers' advisory locks (GET_LOCK). Afterwards, no healthy replica seems to be ahead of p.
 func (l servers) strandAhead(ctx context.Context, p *server) error {
-	suspects := l.usable().where(func(s *server) bool { return (s.mismatched(p) || len(s.foreign(p)) > 0) && !s.Stranded() })
+	suspects := l.usable().where(func(s *server) bool {
+		return (s.mismatched(p) || len(s.foreign(p)) > 0) && !s.Stranded()
+	})
 	if len(suspects) == 0 {
 		return nil
 	}
+
 	for _, s := range suspects {
 		if err := p.refresh(ctx); err != nil {
 			return err
 		}
+
 		if !s.aheadOf(p) && (s.refresh(ctx) != nil || !s.skipped(p)) {
 			continue
 		}
+
 		if err := s.strand(ctx); err != nil {
 			return err
 		}
+
 		if err := s.refresh(ctx); err != nil {
 			return err
 		}
 	}
+
 	return p.refresh(ctx) // last, because a replica that is read later than a busy primary is ahead of it
 }
 
@@ -92,5 +103,8 @@ func (s *server) reading(p *server) reading {
 // standsAt reports whether the replica s is stalled: it is connected but has received nothing since the snapshot r was
 // taken, although the primary had more transactions then.
 func (s *server) standsAt(r reading) bool {
-	return s.Source.IO == "Yes" && s.Source.LogFile == r.file && s.Source.LogPos == r.offset && s.Received().Behind(r.primary) > 0
+	return s.Source.IO == "Yes" &&
+		s.Source.LogFile == r.file &&
+		s.Source.LogPos == r.offset &&
+		s.Received().Behind(r.primary) > 0
 }

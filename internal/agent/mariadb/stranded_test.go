@@ -31,16 +31,19 @@ func TestReplicaOfBusyPrimarySucceedsIt(t *testing.T) {
 	var commits uint64
 	address := netip.MustParseAddr("192.0.2.11")
 	state := topology.Record{Epoch: 1, ServerID: 1}
+
 	member := func(m Member, f topology.Facts) *server {
 		s := &server{State: topology.State{Member: m}, Session: &session.Session{}, dialect: busyPair{commits: &commits, facts: f}}
 		must.NoError(t, s.refresh(t.Context()))
 		return s
 	}
+
 	primary := member(Member{Name: "db1", Address: address}, topology.Facts{ID: 1, Writable: true, Record: state})
 	replica := member(Member{Name: "db2"}, topology.Facts{ID: 2, Record: state, Source: topology.Source{Host: address.String(), IO: "Yes", Applying: true}})
 	if !replica.aheadOf(primary) {
 		t.Fatal("the replica does not seem to be ahead")
 	}
+
 	l := servers{primary, replica}
 	must.NoError(t, l.strandAhead(t.Context(), primary))
 	if next, err := l.successor(primary, ""); next != replica {

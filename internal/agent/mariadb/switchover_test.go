@@ -29,6 +29,7 @@ func TestSwitchover(t *testing.T) {
 		{"db1 of 2", "db2 detaches", unfit, ""},
 		{"db1 of 2", "db1 resets its log", unfit, "db2 follows db1 stranded"},
 	})
+
 	play(t, switchover(""), []scenario{
 		{"db1 of 3", "db2 lags, db1 commits, db2 catches up at CHANGE MASTER", "db1 to db3, replicas db1 db2", "db1 follows db3 witness, " + db3Leads},
 		{"db1 of 2", "db2 dies", "error: db1 has no working replica", ""},

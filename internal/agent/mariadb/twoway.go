@@ -12,8 +12,9 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
-// In a master-master pair, each server replicates from the other. Init keeps one direction. A write that the other server
-// takes after that is not lost: its own init finds it, and refuses to go on without saving it.
+// In a master-master pair, each server replicates from the other. Init keeps one direction. A write
+// that the other server takes after that is not lost: its own init finds it, and refuses to go on
+// without saving it.
 
 // quietTime is how long the other server of a master-master pair must replicate nothing to this one to count as idle.
 const quietTime = time.Second
@@ -31,13 +32,16 @@ func (s *server) checkTwoWay(ctx context.Context) error {
 	if s.Anonymous { // a late write on the other server could not be found
 		return fmt.Errorf("this master-master pair has no GTIDs: send all writes to %s, then run there: STOP REPLICA; RESET REPLICA ALL", s.Name)
 	}
+
 	before := s.History
 	if err := errors.Join(sleep.For(ctx, quietTime), s.refresh(ctx)); err != nil {
 		return err
 	}
+
 	if slices.ContainsFunc(before.Lacks(s.History), func(g gtid.ID) bool { return !s.Wrote(g) }) {
 		return fmt.Errorf("%s takes writes too: send all writes to %s first", host, s.Name)
 	}
+
 	return nil
 }
 
@@ -54,17 +58,23 @@ func (s *server) drainSource(ctx context.Context) error {
 		if r["Slave_SQL_Running"] != "Yes" || r["Slave_IO_Running"] == "No" {
 			return false, fmt.Errorf("replication has stopped: %q", r["Last_SQL_Error"]+r["Last_IO_Error"])
 		}
-		read, applied := r["Master_Log_File"]+":"+r["Read_Master_Log_Pos"], r["Relay_Master_Log_File"]+":"+r["Exec_Master_Log_Pos"]
+
+		read := r["Master_Log_File"] + ":" + r["Read_Master_Log_Pos"]
+		applied := r["Relay_Master_Log_File"] + ":" + r["Exec_Master_Log_Pos"]
 		if r["Slave_IO_Running"] != "Yes" || read != applied || read != last {
-			last, changed = read, time.Now()
+			last = read
+			changed = time.Now()
 		}
+
 		return time.Since(changed) >= quietTime, nil
 	})
 	if err != nil {
 		return fmt.Errorf("%s: apply the last writes of %s: %w", s.Name, s.Source.Host, err)
 	}
+
 	if err := s.control(ctx, "stop replication", "STOP SLAVE"); err != nil {
 		return err
 	}
+
 	return s.refresh(ctx)
 }

@@ -38,6 +38,7 @@ func saveFile(path string) (savedFile, error) {
 	if err != nil {
 		return savedFile{}, err
 	}
+
 	text, err := os.ReadFile(path)
 	return savedFile{path, text, info.Mode().Perm(), true}, err
 }
@@ -50,6 +51,7 @@ func (f savedFile) restore() error {
 	case f.exists:
 		return writeText(f.path, f.mode, string(f.text))
 	}
+
 	return os.Remove(f.path)
 }
 
@@ -66,6 +68,7 @@ func (c *Cluster) original(ctx context.Context) (o *original, err error) {
 		}
 		o.files = append(o.files, f)
 	}
+
 	o.accounts, err = c.self.droverAccounts(ctx)
 	return o, err
 }
@@ -75,13 +78,17 @@ func (c *Cluster) original(ctx context.Context) (o *original, err error) {
 func (c *Cluster) undoInit(ctx context.Context, o *original, cause error) error {
 	s := c.self
 	c.probe(ctx, s)
-	joined := s.Err == nil && (s.Source.Port != o.Source.Port && s.Source.Host != "" || s.ClaimsPrimary() && o.Record.Epoch == 0)
+
+	joined := s.Err == nil &&
+		(s.Source.Port != o.Source.Port && s.Source.Host != "" || s.ClaimsPrimary() && o.Record.Epoch == 0)
 	if o.replaced || joined {
 		return cause
 	}
+
 	if err := c.restoreOriginal(ctx, o); err != nil {
 		return fmt.Errorf("%w; undoing init failed too, so check whether %s takes writes: %w", cause, s.Name, err)
 	}
+
 	return fmt.Errorf("%w; %s has its old settings again", cause, s.Name)
 }
 
@@ -92,28 +99,34 @@ func (c *Cluster) restoreOriginal(ctx context.Context, o *original) error {
 			return err
 		}
 	}
+
 	if o.socketOn { // for the next boot; until then, MariaDB listens by itself
 		if err := run(exec.CommandContext(ctx, c.config.Restart[0], "enable", socketUnit)); err != nil {
 			return err
 		}
 	}
+
 	if o.restarted {
 		if err := c.restartProcess(ctx); err != nil {
 			return err
 		}
 	}
+
 	if err := c.lockSelf(ctx); err != nil {
 		return err
 	}
+
 	if err := c.restoreWrites(ctx, o); err != nil {
 		return err
 	}
+
 	accounts, err := s.droverAccounts(ctx)
 	for _, account := range accounts {
 		if !slices.Contains(o.accounts, account) {
 			err = errors.Join(err, s.writeLocal(ctx, "drop the account "+account, "DROP USER "+account))
 		}
 	}
+
 	return err
 }
 
@@ -128,5 +141,6 @@ func (c *Cluster) restoreWrites(ctx context.Context, o *original) error {
 	case !s.Usable() || !o.Writable || s.Source.Host != "" && s.Source.Port != c.config.AdminPort:
 		return s.Do(ctx, "set read_only back", "SET GLOBAL read_only=?", !o.Writable)
 	}
+
 	return nil
 }

@@ -35,6 +35,7 @@ func (mariaDB) findUpkeep(ctx context.Context, s, p *server, mark logMark) *upke
 	case mark.file != "":
 		return s.sinceStop().upkeepAfter(ctx, mark)
 	}
+
 	return s.sinceStop().upkeep(ctx)
 }
 
@@ -67,6 +68,7 @@ func (s search) upkeep(ctx context.Context) *upkeep {
 	if err != nil || s.Source.Host == "" || len(s.last()) == 0 {
 		return nil
 	}
+
 	for i, file := range slices.Backward(files) {
 		mark := logMark{offset: firstEvent}
 		err := s.Each(ctx, func(event sqlconn.Row) {
@@ -77,16 +79,19 @@ func (s search) upkeep(ctx context.Context) *upkeep {
 		if err != nil {
 			return nil
 		}
+
 		if !slices.ContainsFunc(mark.history, s.stray) {
 			u, _ := s.read(ctx, files[i:], mark)
 			return u
 		}
 	}
+
 	return nil
 }
 
-// upkeepAfter returns the same as search.upkeep: a replica's errant transactions if all are maintenance statements, or else
-// nil. It first reads only the binary log after the given mark, and reads further back if that misses any of them.
+// upkeepAfter returns the same as search.upkeep: a replica's errant transactions if all are
+// maintenance statements, or else nil. It first reads only the binary log after the given mark, and
+// reads further back if that misses any of them.
 func (s search) upkeepAfter(ctx context.Context, mark logMark) *upkeep {
 	files, _ := s.Column(ctx, "Log_name", "SHOW BINARY LOGS") // without them, upkeep asks again
 	if i := slices.Index(files, mark.file); i >= 0 {
@@ -94,17 +99,20 @@ func (s search) upkeepAfter(ctx context.Context, mark logMark) *upkeep {
 			return u
 		}
 	}
+
 	return s.upkeep(ctx)
 }
 
 // firstEvent is the offset after a binary log's magic number.
 const firstEvent = 4
 
-// read scans the binary logs from the given mark, and counts the locally written transactions that the search selects
-// (strays). The result u describes them. It is nil unless all are maintenance statements, and the scan found the last stray
-// of each GTID domain. If a log can't be read, read returns nil and 0.
+// read scans the binary logs from the given mark, and counts the locally written transactions that
+// the search selects (strays). The result u describes them. It is nil unless all are maintenance
+// statements, and the scan found the last stray of each GTID domain. If a log can't be read, read
+// returns nil and 0.
 func (s search) read(ctx context.Context, files []string, from logMark) (u *upkeep, strays uint64) {
-	earlier, newest := map[uint32]gtid.ID{}, map[uint32]gtid.ID{}
+	earlier := map[uint32]gtid.ID{}
+	newest := map[uint32]gtid.ID{}
 	note := func(g gtid.ID) bool {
 		if s.stray(g) {
 			newest[g.Domain] = g
@@ -113,9 +121,11 @@ func (s search) read(ctx context.Context, files []string, from logMark) (u *upke
 		}
 		return s.stray(g)
 	}
+
 	for _, g := range from.history {
 		note(g)
 	}
+
 	var harmless uint64
 	var opened bool // the last event began a stray
 	for _, file := range files {
@@ -123,15 +133,19 @@ func (s search) read(ctx context.Context, files []string, from logMark) (u *upke
 			if opened && event["Event_type"] == "Query" && upkeepPattern.MatchString(event["Info"]) {
 				harmless++
 			}
-			if opened = event["Event_type"] == "Gtid" && slices.ContainsFunc(eventGTIDs(event), note); opened {
+
+			opened = event["Event_type"] == "Gtid" && slices.ContainsFunc(eventGTIDs(event), note)
+			if opened {
 				strays++
 			}
 		}, "SHOW BINLOG EVENTS IN ? FROM ?", file, from.offset)
 		if err != nil {
 			return nil, 0
 		}
+
 		from.offset = firstEvent
 	}
+
 	u = &upkeep{written: s.Written(s.History), last: s.last()}
 	for _, g := range u.last {
 		if harmless != strays || newest[g.Domain] != g {
@@ -141,5 +155,6 @@ func (s search) read(ctx context.Context, files []string, from logMark) (u *upke
 			u.earlier = append(u.earlier, old)
 		}
 	}
+
 	return u, strays
 }

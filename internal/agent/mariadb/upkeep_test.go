@@ -40,14 +40,17 @@ func TestOnlyUpkeepIsForgiven(t *testing.T) {
 		"db1 runs FLUSH, db1 refuses BINLOG EVENTS":                        "",
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s, got := newSite(t, config, "db1 of 2"), ""
+			s := newSite(t, config, "db1 of 2")
+			got := ""
 			s.injectAll("db2 takes over, db1 restarts, db1 follows db2")
 			s.mocks[0].log("Binlog_checkpoint", "") // the mark is then past the start of a later file
+
 			for _, steps := range []string{"", story} {
 				s.injectAll(steps)
 				s.probeAll(t.Context())
 				s.inspectSelf(t.Context())
 			}
+
 			if u := s.upkeep.found; u != nil {
 				got = fmt.Sprintf("drop %s, keep %s", u.last, u.earlier)
 			}

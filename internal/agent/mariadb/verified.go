@@ -29,7 +29,8 @@ type difference struct {
 	Total     int               `json:"total"`
 }
 
-// excerpt returns the first findings, without their keys. A key may be a secret, such as a session's, and alarms travel far.
+// excerpt returns the first findings, without their keys. A key may be a secret, such as a
+// session's, and alarms travel far.
 func excerpt(all []compare.Finding) (first []compare.Finding) {
 	for _, f := range all[:min(len(all), 10)] {
 		first = append(first, compare.Finding{Object: f.Object, Text: f.Text})
@@ -53,6 +54,7 @@ func (l servers) verified() verified {
 			}
 		}
 	}
+
 	return verifiedIn(&best.Record)
 }
 
@@ -76,9 +78,11 @@ func (r *ComparedReplica) clears(findings []compare.Finding) bool {
 func (v *verified) merge(c *Comparison, partial bool, now time.Time) {
 	next := map[string]difference{}
 	old, primaryDiffered := v.Differing[c.Primary]
-	if primaryDiffered && (partial || !slices.ContainsFunc(c.Replicas, func(r ComparedReplica) bool { return r.Error == "" })) {
+	if primaryDiffered &&
+		(partial || !slices.ContainsFunc(c.Replicas, func(r ComparedReplica) bool { return r.Error == "" })) {
 		next[c.Primary] = old
 	}
+
 	for _, r := range c.Replicas {
 		switch old, marked := v.Differing[r.Name]; {
 		case len(r.Differences) > 0 && !r.left && (!partial || !marked):
@@ -87,22 +91,29 @@ func (v *verified) merge(c *Comparison, partial bool, now time.Time) {
 			next[r.Name] = old
 		}
 	}
+
 	equal := slices.DeleteFunc(slices.Clone(c.Replicas), func(r ComparedReplica) bool { return next[r.Name].Total > 0 })
 	for _, r := range c.Replicas {
 		if d, marked := next[r.Name]; marked {
-			outvoted := len(r.Differences) > 0 && slices.ContainsFunc(equal, func(other ComparedReplica) bool { return other.clears(r.Differences) })
+			outvoted := len(r.Differences) > 0 &&
+				slices.ContainsFunc(equal, func(other ComparedReplica) bool { return other.clears(r.Differences) })
 			d.Confirmed = outvoted || d.Confirmed && len(equal) > 0
 			next[r.Name] = d
 		}
 	}
-	if v.Differing = next; !partial {
+
+	v.Differing = next
+	if !partial {
 		v.finish(now, c.gap())
 	}
 }
 
 // finish records the end of a comparison of all data, and why it was incomplete, or "".
 func (v *verified) finish(now time.Time, failure string) {
-	if v.At, v.Failure, v.Failures = now.UTC().Truncate(time.Second), failure, v.Failures+1; failure == "" {
+	v.At = now.UTC().Truncate(time.Second)
+	v.Failure = failure
+	v.Failures = v.Failures + 1
+	if failure == "" {
 		v.Failures = 0
 	}
 }
@@ -117,29 +128,36 @@ func (c *Comparison) gap() string {
 			return r.Name + ": " + r.Unchecked[0].String()
 		}
 	}
+
 	return ""
 }
 
 // updateVerified changes the note under the advisory lock of p, if that is still the primary of the epoch.
 func (c *Cluster) updateVerified(ctx context.Context, p *server, epoch uint64, change func(*verified)) error {
 	c.probe(ctx, p)
+
 	if p.Err == nil {
 		if err := (servers{p}).lock(ctx, lockWait); err != nil {
 			return err
 		}
 		defer p.unlock(ctx) //nolint:errcheck // a failed session has no lock
 	}
+
 	if !p.leads(epoch) {
 		return cmp.Or(p.refresh(ctx), errPrimaryMoved)
 	}
+
 	v := verifiedIn(&p.Record)
 	before := topology.EncodeNote(v)
-	if change(&v); topology.EncodeNote(v) == before {
+	change(&v)
+
+	if topology.EncodeNote(v) == before {
 		return nil
 	}
 	if !p.canCommit() {
 		return fmt.Errorf("%s can't store the result, because no replica acknowledges: see drover mariadb status", p.Name)
 	}
+
 	return c.writeNote(ctx, p, topology.VerifiedNote, v)
 }
 
@@ -148,6 +166,7 @@ func (c *Cluster) clearDifference(ctx context.Context, p *server) error {
 	if _, marked := verifiedIn(&p.Record).Differing[c.self.Name]; !marked {
 		return nil
 	}
+
 	err := c.updateVerified(ctx, p, p.Record.Epoch, func(v *verified) {
 		delete(v.Differing, c.self.Name)
 		for name, d := range maps.Clone(v.Differing) { // the operator has decided for the primary's data
@@ -158,6 +177,7 @@ func (c *Cluster) clearDifference(ctx context.Context, p *server) error {
 	if err != nil {
 		return fmt.Errorf("the clone is done, but still counts as different (%w): run drover mariadb verify", err)
 	}
+
 	return nil
 }
 
@@ -169,20 +189,24 @@ func (v *verified) cure(name, primary string) string {
 	case v.Differing[name].Confirmed:
 		return clone
 	}
+
 	return "no replica is known to be equal, so " + primary + " may be the wrong one; if its data is right, then " + clone
 }
 
 // verifyProblems returns the known differences, and says if the scheduled comparisons keep failing.
 func (c *Cluster) verifyProblems() (list []Problem) {
-	v, primary := c.servers.verified(), c.servers.latest().Name
+	v := c.servers.verified()
+	primary := c.servers.latest().Name
 	for _, s := range c.servers.usable() {
 		if d, marked := v.Differing[s.Name]; marked {
 			list = append(list, problem(s.Name, "DIFFERS", v.cure(s.Name, primary), "differs from %s: %s", d.From, compare.Summarize(d.Findings, d.Total))...)
 		}
 	}
+
 	if c.config.VerifyEvery > 0 && v.Failures > 1 {
 		list = append(list, problem(primary, "UNVERIFIED", "fix that, or see verify_skip; then run: drover mariadb verify",
 			"was not fully compared with its replicas (%s)", v.Failure)...)
 	}
+
 	return list
 }

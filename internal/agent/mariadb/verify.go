@@ -61,34 +61,50 @@ type ComparedReplica struct {
 func (c *Cluster) Verify(ctx context.Context, o VerifyOptions) (Comparison, error) {
 	begin := time.Now()
 	c.probeAll(ctx)
+
 	if err := cmp.Or(c.needSelf(), c.checkPrimaryLogin()); err != nil {
 		return Comparison{}, err
 	}
+
 	p := c.servers.writer()
 	if p == nil {
 		return Comparison{}, errors.New("found no primary to compare with: see drover mariadb status")
 	}
+
 	if err := c.checkTables(ctx, p, o.Tables); err != nil {
 		return Comparison{}, err
 	}
+
 	epoch := p.Record.Epoch
 	skipped := map[glob.Pattern]bool{}
 	live, err := c.compareLive(ctx, p, o, skipped)
 	if err != nil {
 		return Comparison{}, fmt.Errorf("compare with %s: %w", p.Name, err)
 	}
-	result := Comparison{Primary: p.Name, Tables: live.Tables, Rows: live.Rows, Seconds: time.Since(begin).Seconds(), Skipped: skipped}
+
+	result := Comparison{
+		Primary: p.Name,
+		Tables:  live.Tables,
+		Rows:    live.Rows,
+		Seconds: time.Since(begin).Seconds(),
+		Skipped: skipped,
+	}
+
 	for i, s := range c.servers.without(p) {
 		result.Replicas = append(result.Replicas, compared(s, live.Replicas[i]))
 	}
+
 	err = c.updateVerified(ctx, p, epoch, func(v *verified) {
 		v.merge(&result, o.partial(), time.Now())
+
 		for i, r := range result.Replicas {
 			if len(r.Differences) > 0 {
-				result.Replicas[i].Avoided, result.Replicas[i].Cure = v.Differing[r.Name].Confirmed, v.cure(r.Name, p.Name)
+				result.Replicas[i].Avoided = v.Differing[r.Name].Confirmed
+				result.Replicas[i].Cure = v.cure(r.Name, p.Name)
 			}
 		}
 	})
+
 	return result, err
 }
 
@@ -97,25 +113,38 @@ func (c *Cluster) checkTables(ctx context.Context, p *server, patterns []glob.Pa
 	if len(patterns) == 0 {
 		return nil
 	}
+
 	names, err := p.Column(ctx, "name", `SELECT CONCAT(table_schema, '.', table_name) name FROM information_schema.tables
 		WHERE table_type<>'VIEW' AND table_schema<>'drover' AND table_schema `+session.UserSchemas)
 	if err != nil {
 		return fmt.Errorf("%s: list its tables: %w", p.Name, err)
 	}
+
 	names = slices.DeleteFunc(names, func(name string) bool { return matches(c.config.VerifySkip, name) })
 	for _, pattern := range patterns {
 		if !slices.ContainsFunc(names, pattern.Match) {
-			return fmt.Errorf("%s has no table %q to compare: expected DATABASE.TABLE, outside verify_skip", p.Name, pattern)
+			return fmt.Errorf("%s has no table %q to compare: expected DATABASE.TABLE, outside verify_skip",
+				p.Name, pattern)
 		}
 	}
+
 	return nil
 }
 
 func compared(s *server, r *compare.Replica) ComparedReplica {
-	result := ComparedReplica{Name: s.Name, Differences: r.Differences, Unchecked: r.Unchecked, Reworded: r.Reworded, id: s.ID}
-	if r.Err != nil {
-		result.Error, result.left = oneLine(r.Err), !errors.Is(r.Err, compare.ErrLagging)
+	result := ComparedReplica{
+		Name:        s.Name,
+		Differences: r.Differences,
+		Unchecked:   r.Unchecked,
+		Reworded:    r.Reworded,
+		id:          s.ID,
 	}
+
+	if r.Err != nil {
+		result.Error = oneLine(r.Err)
+		result.left = !errors.Is(r.Err, compare.ErrLagging)
+	}
+
 	result.Equal = r.Err == nil && len(r.Differences)+len(r.Unchecked) == 0
 	return result
 }
@@ -130,10 +159,13 @@ func (c *Cluster) compareLive(ctx context.Context, p *server, o VerifyOptions, s
 				skipped[pattern] = skipped[pattern] || match
 			}
 		}
+
 		return !chosen || object.Database == "drover" || object.Path() == "drover" || c.config.skips(object)
 	}
+
 	var sessions servers
 	defer func() { sessions.inParallel(func(s *server) { s.markDown(errNotConnected) }) }()
+
 	open := func(s *server) (*session.Session, error) {
 		second := &server{State: topology.State{Member: s.Member}}
 		if err := c.connect(ctx, second); err != nil {
@@ -142,20 +174,36 @@ func (c *Cluster) compareLive(ctx context.Context, p *server, o VerifyOptions, s
 		sessions = append(sessions, second)
 		return second.Session, second.Exec(ctx, fmt.Sprint(compare.Settings, "; SET sql_log_bin=", s == p)) // see lockTables
 	}
+
 	reader, err1 := open(p)
 	locker, err2 := open(p)
 	if err := cmp.Or(err, err1, err2); err != nil {
 		return nil, err
 	}
+
 	pace := newPacer(p)
-	live := &compare.Live{Scope: scope, Primary: reader, Locker: locker, Wait: o.Wait, TablesOnly: o.partial(), Rest: pace.rest, Progress: c.meter.Set}
+	live := &compare.Live{
+		Scope:      scope,
+		Primary:    reader,
+		Locker:     locker,
+		Wait:       o.Wait,
+		TablesOnly: o.partial(),
+		Rest:       pace.rest,
+		Progress:   c.meter.Set,
+	}
+
 	for _, s := range c.servers.without(p) {
-		r := &compare.Replica{CatchUp: func(ctx context.Context, limit time.Duration) error { return pace.catchUp(ctx, s, limit) }}
-		if r.Err = s.checkApplies(p); r.Err == nil {
+		r := &compare.Replica{CatchUp: func(ctx context.Context, limit time.Duration) error {
+			return pace.catchUp(ctx, s, limit)
+		}}
+		r.Err = s.checkApplies(p)
+		if r.Err == nil {
 			r.Session, r.Err = open(s)
 		}
+
 		live.Replicas = append(live.Replicas, r)
 	}
+
 	c.meter.Begin("comparing with "+p.Name, 0, "tables")
 	return live, live.Run(ctx)
 }
@@ -168,6 +216,7 @@ func (s *server) checkApplies(p *server) error {
 	case !s.Usable() || !s.Follows(p.Address) || !s.Source.Applying:
 		return fmt.Errorf("it does not replicate from %s", p.Name)
 	}
+
 	return nil
 }
 
@@ -175,8 +224,12 @@ func (s *server) checkApplies(p *server) error {
 func (c *Cluster) scope(ctx context.Context, l servers) (compare.Scope, error) {
 	login, err := c.self.One(ctx, "SELECT CURRENT_USER() name")
 	return compare.Scope{
-		MySQL: c.self.UUID != "", Schemas: session.UserSchemas, Login: login["name"], Start: time.Now(), Skip: c.config.skips,
-		Mixed: slices.ContainsFunc(l, func(s *server) bool { return s.Version.Series() != l[0].Version.Series() }),
+		MySQL:   c.self.UUID != "",
+		Schemas: session.UserSchemas,
+		Login:   login["name"],
+		Start:   time.Now(),
+		Skip:    c.config.skips,
+		Mixed:   slices.ContainsFunc(l, func(s *server) bool { return s.Version.Series() != l[0].Version.Series() }),
 	}, err
 }
 

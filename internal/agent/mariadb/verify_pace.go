@@ -36,42 +36,54 @@ func newPacer(p *server) *pacer {
 }
 
 func (p *pacer) rest(ctx context.Context, pause time.Duration) error {
-	commits, passed := p.position.Behind(p.primary.Applied), time.Since(p.period)
+	commits := p.position.Behind(p.primary.Applied)
+	passed := time.Since(p.period)
 	busy := float64(commits) > idleRate*max(passed.Seconds(), 1)
 	if passed >= time.Second {
-		p.busy, p.period, p.position = busy, time.Now(), p.primary.Applied
+		p.busy = busy
+		p.period = time.Now()
+		p.position = p.primary.Applied
 	}
+
 	worked := time.Since(p.working)
 	if worked < minWork && pause == 0 {
 		return ctx.Err()
 	}
+
 	if busy || p.busy {
 		pause = max(pause, min(restFactor*worked, maxRest))
 	}
+
 	p.working = time.Now().Add(pause)
 	return sleep.For(ctx, pause)
 }
 
-// catchUp waits until the replica s has committed all that the primary has logged so far. The wait does not count as work.
+// catchUp waits until the replica s has committed all that the primary has logged so far. The wait
+// does not count as work.
 func (p *pacer) catchUp(ctx context.Context, s *server, limit time.Duration) error {
 	if err := p.primary.refresh(ctx); err != nil {
 		return err
 	}
+
 	if !p.primary.leads(p.epoch) {
 		return errPrimaryMoved
 	}
+
 	for deadline := time.Now().Add(limit); ; {
 		begin := time.Now()
 		s.awaitPosition(ctx, p.primary.Applied, min(time.Until(deadline), time.Second))
 		p.working = p.working.Add(time.Since(begin))
 		_ = s.refresh(ctx) // checkApplies reports it
+
 		// s.applied includes a transaction that is logged, but not visible yet.
 		if err := s.checkApplies(p.primary); err != nil || s.SlavePos.Behind(p.primary.Applied) == 0 {
 			return err
 		}
+
 		if time.Until(deadline) <= 0 {
 			return compare.ErrLagging
 		}
+
 		if err := sleep.For(ctx, 10*time.Millisecond); err != nil {
 			return err
 		}

@@ -21,7 +21,8 @@ import (
 // hasTable gives a mock an empty table with the given definition.
 func hasTable(definition string) func(*mock) {
 	return func(m *mock) {
-		m.answers["filled"], m.answers["<>'drover'"] = result("db", "shop", "name", "carts"), result("name", "shop.carts")
+		m.answers["filled"] = result("db", "shop", "name", "carts")
+		m.answers["<>'drover'"] = result("name", "shop.carts")
 		m.answers["SHOW CREATE TABLE"] = result("Create Table", definition)
 	}
 }
@@ -47,6 +48,7 @@ func (s *site) marks(ctx context.Context) string {
 	for _, name := range slices.Sorted(maps.Keys(v.Differing)) {
 		words = append(words, name+when(!v.Differing[name].Confirmed, "?"))
 	}
+
 	return fmt.Sprint(words, when(v.Failures > 0, " "+v.Failure))
 }
 
@@ -80,6 +82,7 @@ func TestVerify(t *testing.T) {
 		{"db2 of 2", "db1 dies", "error: found no primary", ""},
 		{"db2 of 2", "db1 restarts at mysql.proc", "error: the primary has moved", "db1 primary"},
 	})
+
 	play(t, verify("shop.c*"), []scenario{
 		{"db2 of 3", allHaveCarts + ", db3 has other carts", "[db3]", ""},
 		{"db2 of 3", allHaveCarts + ", db3 differs, db1 may differ", "equal [db1? db3]", ""},
@@ -97,9 +100,11 @@ func TestDifferingReplicaIsNotPromoted(t *testing.T) {
 		{"db2 of 3", "db2 differs, db1 differs, db1 dies", toOther, db2Leads},
 		{"db2 of 3", "db2 differs, db3 filters, db1 dies", toOther, db2Leads},
 	})
+
 	play(t, failover(Operator{To: "db3"}), []scenario{{"db2 of 3", ahead, toEqual, db3Leads}})
 	play(t, failover(Operator{To: "db2"}), []scenario{{"db2 of 3", ahead, "error: choose db3", ""}})
 	play(t, failover(Operator{To: "db2", AcceptLoss: true}), []scenario{{"db2 of 3", ahead, toOther, db2Leads}})
+
 	play(t, func(ctx context.Context, s *site) (any, error) {
 		s.probeAll(ctx)
 		best, err := s.servers.successor(s.self, "")
@@ -133,15 +138,19 @@ func TestJobs(t *testing.T) {
 			j.startDue(running, s.Cluster)
 			time.Sleep(3 * time.Second)
 		}
+
 		stop()
 		j.running.Wait()
+
 		var all []string
 		for len(events) > 0 {
 			all = append(all, <-events)
 		}
+
 		for _, p := range s.verifyProblems() {
 			all = append(all, p.Server, p.Kind)
 		}
+
 		return strings.Join(all, " "), nil
 	}, []scenario{
 		{"db1 of 2", "db1 has carts", "", ""},
@@ -168,7 +177,8 @@ func TestRetryIsSooner(t *testing.T) {
 func TestPacer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const ms = time.Millisecond
-		p, commits := newPacer(&server{}), uint64(0)
+		p := newPacer(&server{})
+		commits := uint64(0)
 		for _, step := range []struct {
 			name                string
 			commits             uint64
@@ -185,8 +195,10 @@ func TestPacer(t *testing.T) {
 			commits += step.commits
 			p.primary.Applied = gtid.List{{Seq: commits}}
 			time.Sleep(step.work)
+
 			begin := time.Now()
-			if must.NoError(t, p.rest(t.Context(), step.atLeast)); time.Since(begin) != step.want {
+			must.NoError(t, p.rest(t.Context(), step.atLeast))
+			if time.Since(begin) != step.want {
 				t.Errorf("%s: it rests for %v, want %v", step.name, time.Since(begin), step.want)
 			}
 		}

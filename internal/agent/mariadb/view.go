@@ -29,30 +29,42 @@ func (q *quorum) view(config *Config, l servers, self *server, s store.State) *d
 	if q.counted.store != s.Version || q.counted.roster != roster.Serial {
 		q.counted = countedTally{q.Tally(s), s.Version, roster.Serial}
 	}
+
 	v := &decide.View{
-		Limit: config.FailoverLimit, NeverAlone: config.NeverAlone, Servers: l.states(), Self: &self.State, StoreDown: s.Err != nil, Tally: q.counted.Tally,
-		Arbiters: decide.Arbiters(l.states(), roster.Machines), Paused: roster.Paused,
+		Limit:      config.FailoverLimit,
+		NeverAlone: config.NeverAlone,
+		Servers:    l.states(),
+		Self:       &self.State,
+		StoreDown:  s.Err != nil,
+		Tally:      q.counted.Tally,
+		Arbiters:   decide.Arbiters(l.states(), roster.Machines),
+		Paused:     roster.Paused,
 	}
+
 	v.TooFewMachines = len(v.Arbiters) < 3 || len(roster.Endpoints) == 0 && voters(roster.Machines) < 3
 	for _, m := range roster.Machines {
 		if !access.MayFailOver(roster, m) && l.at(m.Address.Addr().String()) != nil {
 			v.LacksRole = m.Name
 		}
 	}
+
 	if lease := s.Find(q.Prefix() + leaseKey); lease.Version != 0 {
 		v.LeaseHolder = "another machine"
 		if holder, err := l.named(string(lease.Data)); err == nil {
 			v.LeaseHolder = holder.Name
 		}
 	}
+
 	for _, value := range s.Values {
 		if strings.HasPrefix(value.Key, q.Prefix()+recentKey) {
 			v.RecentFailovers++
 		}
 	}
+
 	for _, each := range l.usable() {
 		v.RecentFailovers = max(v.RecentFailovers, len(each.Record.RecentFailovers(config.FailoverLimit.Period)))
 	}
+
 	return v
 }
 

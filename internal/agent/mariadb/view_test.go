@@ -11,8 +11,10 @@ import (
 
 func TestThreeMachinesMustVote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		machines, l := clustertest.New(t), healthy(2)
+		machines := clustertest.New(t)
+		l := healthy(2)
 		q := new(Cluster).quorumOver(machines.Director())
+
 		seat := func(voters int, endpoints ...string) {
 			machines.Change(func(r *cluster.Roster) {
 				r.Endpoints = endpoints
@@ -21,6 +23,7 @@ func TestThreeMachinesMustVote(t *testing.T) {
 				}
 			})
 		}
+
 		for _, step := range []struct {
 			name   string
 			change func()
@@ -40,10 +43,12 @@ func TestThreeMachinesMustVote(t *testing.T) {
 }
 
 func TestStatusNamesServerWithoutTheRole(t *testing.T) {
-	machines, l := clustertest.New(t), withoutSessions(ready(2, 0).Servers)
+	machines := clustertest.New(t)
+	l := withoutSessions(ready(2, 0).Servers)
 	machines.AddAt("db1", l[0].Address, cluster.Server)
 	machines.AddAt("db2", l[1].Address, cluster.Database)
 	machines.Add("web", cluster.Server)
+
 	v := new(Cluster).quorumOver(machines.Director()).view(&Config{}, l, l[0], store.State{})
 	v.TooFewMachines = false
 	if why, _ := v.Readiness(); why != "db1 lacks the role database" {

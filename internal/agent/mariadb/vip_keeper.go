@@ -24,13 +24,15 @@ func newVIPKeeper(state string, config func() *Config) *vipKeeper {
 	return &vipKeeper{state: state, config: config, changes: changes}
 }
 
-// reconcile repairs the VIPs, and reports whether it has listed the kernel's objects for that. With force, it always does.
+// reconcile repairs the VIPs, and reports whether it has listed the kernel's objects for that. With
+// force, it always does.
 func (k *vipKeeper) reconcile(force bool) (listed bool) {
 	config := k.config()
 	if k.changes.Take() == 0 && k.changes != nil && config == k.applied && k.err == nil && !force {
 		k.err = acceptLocal(k.state, k.device) // the kernel does not report that sysctl
 		return false
 	}
+
 	k.applied = config
 	k.device, k.err = holdVIPs(k.state, config)
 	return true

@@ -15,17 +15,22 @@ import (
 func TestVIPKeeperWorksOnlyAfterChanges(t *testing.T) {
 	links.Enter(t)
 	lo := &netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: loopback}}
-	own, vip := netip.MustParseAddr("192.0.2.11"), netip.MustParseAddr("192.0.2.101")
+	own := netip.MustParseAddr("192.0.2.11")
+	vip := netip.MustParseAddr("192.0.2.101")
+
 	must.NoError(t, netlink.AddrAdd(lo, &netlink.Addr{IPNet: netlink.NewIPNet(own.AsSlice())}))
 	config := &Config{Members: []Member{{Address: own}}, VIPs: []netip.Addr{vip}}
 	k := newVIPKeeper(t.TempDir(), func() *Config { return config })
 	defer k.changes.Close()
+
 	until := func(listed bool, what string) {
 		t.Helper()
 		must.Eventually(t, what, func() bool { return k.reconcile(false) == listed })
 		must.NoError(t, k.err)
 	}
+
 	until(true, "at the start")
+
 	for i, step := range vipSteps(vip, nil) {
 		time.Sleep(10 * time.Millisecond) // for the notices of its own repairs
 		until(false, "when idle")
@@ -36,6 +41,7 @@ func TestVIPKeeperWorksOnlyAfterChanges(t *testing.T) {
 			until(true, "after a second removal")
 		}
 	}
+
 	until(false, "when idle")
 	const setting = "net/ipv4/conf/lo/accept_local"
 	must.NoError(t, sysctl.Set(setting, "0"))
@@ -43,8 +49,10 @@ func TestVIPKeeperWorksOnlyAfterChanges(t *testing.T) {
 	if value, _ := sysctl.Get(setting); value != "1" {
 		t.Errorf("accept_local is %q", value)
 	}
+
 	forced := k.reconcile(true)
-	if config = new(*config); !forced || !k.reconcile(false) {
+	config = new(*config)
+	if !forced || !k.reconcile(false) {
 		t.Error("it ignores force, or a new configuration")
 	}
 }

@@ -32,12 +32,16 @@ func (c *Cloner) Check(ctx context.Context, primary *Server) (upgrade bool, err 
 func (mariaDB) checkCopy(s, p *Server) (upgrade bool, err error) {
 	ours, theirs := s.Version, p.Version
 	if !ours.AtLeast(theirs.Major, theirs.Minor, 0) {
-		return false, fmt.Errorf("MariaDB %s can't load a copy of %s, which runs %s: upgrade %s first", ours.Series(), p.ServerName, theirs.Series(), s.ServerName)
+		return false, fmt.Errorf("MariaDB %s can't load a copy of %s, which runs %s: upgrade %s first",
+			ours.Series(), p.ServerName, theirs.Series(), s.ServerName)
 	}
+
 	programs := []string{"mariadb", "mariadb-dump"}
-	if upgrade = ours.Series() != theirs.Series(); upgrade {
+	upgrade = ours.Series() != theirs.Series()
+	if upgrade {
 		programs = append(programs, "mariadb-upgrade")
 	}
+
 	return upgrade, needPrograms("install mariadb-client and mariadb-server", programs...)
 }
 
@@ -57,29 +61,37 @@ func (s *Server) checkEngines(ctx context.Context, p *Server) error {
 	if err != nil {
 		return fmt.Errorf("%s: list its engines: %w", s.ServerName, err)
 	}
+
 	used, err := p.Column(ctx, "name", "SELECT DISTINCT engine name FROM information_schema.tables WHERE engine IS NOT NULL AND table_schema "+session.UserSchemas)
 	if err != nil {
 		return fmt.Errorf("%s: list its engines: %w", p.ServerName, err)
 	}
+
 	for _, engine := range used {
 		if !slices.Contains(ours, engine) {
-			return fmt.Errorf("%s has tables with the engine %s: install it on %s first", p.ServerName, engine, s.ServerName)
+			return fmt.Errorf("%s has tables with the engine %s: install it on %s first",
+				p.ServerName, engine, s.ServerName)
 		}
 	}
+
 	return nil
 }
 
-// checkSelectLimit returns an error if the server's default would cut a list of the dump program short. That can't override it.
+// checkSelectLimit returns an error if the server's default would cut a list of the dump program
+// short. That can't override it.
 func (s *Server) checkSelectLimit(ctx context.Context) error {
 	r, err := s.One(ctx, "SELECT @@global.sql_select_limit most")
 	if r == nil || r.Uint("most") > math.MaxInt32 {
 		return err
 	}
+
 	longest, err := s.One(ctx, `SELECT GREATEST(100, (SELECT COUNT(*) FROM information_schema.tables WHERE table_schema `+session.UserSchemas+`),
 		(SELECT MAX(table_rows) FROM information_schema.tables WHERE table_schema='mysql' AND table_name NOT RLIKE '^help|_stats$|_log$')) n`)
 	if longest.Uint("n") > r.Uint("most") {
-		return fmt.Errorf("%s has sql_select_limit=%s, which would cut its dump short: there, run SET GLOBAL sql_select_limit=DEFAULT", s.ServerName, r["most"])
+		return fmt.Errorf("%s has sql_select_limit=%s, which would cut its dump short: there, run SET GLOBAL sql_select_limit=DEFAULT",
+			s.ServerName, r["most"])
 	}
+
 	return err
 }
 

@@ -17,8 +17,8 @@ type dialect interface {
 	rowsPreamble() string
 	// loader returns the client program that loads a dump, with its arguments.
 	loader() []string
-	// readLogins reads the logins that belong to the local machine. The returned function puts the loaded accounts into force,
-	// and restores those logins as needed.
+	// readLogins reads the logins that belong to the local machine. The returned function puts the
+	// loaded accounts into force, and restores those logins as needed.
 	readLogins(ctx context.Context, c *Cloner) (restore func(context.Context) error, err error)
 }
 

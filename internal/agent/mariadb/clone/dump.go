@@ -36,22 +36,29 @@ func (c *Cloner) dump(ctx context.Context, s *Server, i *Image, w io.Writer) (er
 	if err := s.checkSelectLimit(ctx); err != nil {
 		return err
 	}
+
 	if i.manifest.Scope, err = s.Scope(ctx); err != nil {
 		return err
 	}
+
 	if i.lockedRows, err = newSpool(c.Folder); err != nil {
 		return err
 	}
 	defer i.lockedRows.close()
+
 	buffer := bufio.NewWriter(w)
 	defer func() { err = cmp.Or(buffer.Flush(), err) }() // a dump program reports a full disk only as a broken pipe
+
 	w = io.MultiWriter(buffer, c.Meter)
-	if err = s.dialect().dump(ctx, c, s, i, w); !errors.Is(err, session.ErrNoPosition) {
+	err = s.dialect().dump(ctx, c, s, i, w)
+	if !errors.Is(err, session.ErrNoPosition) {
 		return err
 	}
+
 	if err := s.Do(ctx, "begin a new binary log", "FLUSH LOCAL BINARY LOGS"); err != nil {
 		return err
 	}
+
 	return s.dialect().dump(ctx, c, s, i, w)
 }
 
@@ -61,10 +68,12 @@ func (mariaDB) dump(ctx context.Context, c *Cloner, s *Server, i *Image, w io.Wr
 	if err != nil {
 		return err
 	}
+
 	all := append(strays, "--all-databases", "--ignore-database=mysql", "--no-data")
 	part := func(w io.Writer, options ...string) error {
 		return s.RunClient(ctx, nil, w, "mariadb-dump", slices.Concat(dumpOptions, options)...)
 	}
+
 	err = s.withSession(ctx, func(reader *Server) error {
 		tables, err := c.snapshot(ctx, s, reader, i, func() (err error) {
 			i.Position, err = reader.snapshotPosition(ctx)
@@ -73,26 +82,32 @@ func (mariaDB) dump(ctx context.Context, c *Cloner, s *Server, i *Image, w io.Wr
 		if err != nil {
 			return err
 		}
+
 		if err := reader.writeDefiners(ctx, w, "IDENTIFIED VIA unix_socket"); err != nil {
 			return err
 		}
+
 		if err := part(w, "--databases", "mysql", "--events"); err != nil { // its tables hold the routines and events too
 			return err
 		}
+
 		err = c.dumpTables(ctx, s, w, func(w io.Writer) error {
 			return part(w, append(all, "--skip-triggers")...)
 		})
 		if err != nil {
 			return err
 		}
+
 		if err := i.lockedRows.copyTo(w); err != nil {
 			return err
 		}
+
 		return reader.writeRows(ctx, w, tables, i)
 	})
 	if err != nil {
 		return err
 	}
+
 	return part(w, append(all, "--no-create-info", "--no-create-db")...)
 }
 
@@ -105,33 +120,42 @@ func (c *Cloner) snapshot(ctx context.Context, s, reader *Server, i *Image, begu
 		if err != nil {
 			return err
 		}
+
 		if err := locker.lockTables(ctx, locked, s.Writable); err != nil {
 			return err
 		}
+
 		if i.lacksXA, err = reader.watchXA(ctx, func() error { return reader.beginSnapshot(ctx) }); err != nil {
 			return err
 		}
+
 		if i.lacksXA && i.exact {
 			return fmt.Errorf("%s %w", s.ServerName, errPrepared)
 		}
 		if len(locked) > 0 && s.Writable {
 			c.Notify("Writes to the tables that are not InnoDB wait while they are copied.")
 		}
+
 		var now []sqlconn.Row
 		if covered, now, err = reader.tables(ctx); err != nil {
 			return err
 		}
+
 		if !slices.EqualFunc(locked, now, maps.Equal) {
 			return errors.New("a table was created or dropped as the copy began")
 		}
+
 		if err := begun(); err != nil {
 			return err
 		}
+
 		if err := i.manifest.ReadDefinitions(ctx, reader.Session); err != nil {
 			return err
 		}
+
 		return i.lockedRows.fill(func(w io.Writer) error { return locker.writeRows(ctx, w, locked, i) })
 	})
+
 	return covered, err
 }
 
@@ -142,11 +166,14 @@ func (s *Server) lockTables(ctx context.Context, tables []sqlconn.Row, primary b
 	if len(tables) == 0 {
 		return nil
 	}
+
 	var locks []string
 	for _, t := range tables {
 		locks = append(locks, tableName(t)+" READ")
 	}
+
 	// A machine that vanishes must not keep the locks for long.
 	return s.Do(ctx, "lock the tables that are not InnoDB",
-		fmt.Sprintf("%s; SET net_write_timeout=30, sql_log_bin=%t; LOCK TABLES %s", compare.Settings, primary, strings.Join(locks, ", ")))
+		fmt.Sprintf("%s; SET net_write_timeout=30, sql_log_bin=%t; LOCK TABLES %s",
+			compare.Settings, primary, strings.Join(locks, ", ")))
 }

@@ -14,16 +14,19 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// dumpTables runs a dump of definitions, and repairs it. The dump's own sql_mode would refuse a default such as 31 February.
+// dumpTables runs a dump of definitions, and repairs it. The dump's own sql_mode would refuse a
+// default such as 31 February.
 func (c *Cloner) dumpTables(ctx context.Context, s *Server, w io.Writer, dump func(io.Writer) error) error {
 	var text strings.Builder
 	if err := dump(&text); err != nil {
 		return err
 	}
+
 	const mode = "SQL_MODE='NO_AUTO_VALUE_ON_ZERO"
 	if _, err := io.WriteString(w, strings.Replace(tabledef.Fillable(text.String()), mode, mode+",ALLOW_INVALID_DATES", 1)); err != nil {
 		return err
 	}
+
 	return c.redefine(ctx, s, w)
 }
 
@@ -35,16 +38,19 @@ func (c *Cloner) redefine(ctx context.Context, s *Server, w io.Writer) error {
 		if err != nil {
 			return err
 		}
+
 		err = s.Each(ctx, func(r sqlconn.Row) {
 			name := tableName(sqlconn.Row{"db": r["db"], "name": r["tbl"]})
 			columns[name] = append(columns[name], r)
 		}, tabledef.Columns+` WHERE (data_type='float' AND column_default RLIKE '[1-9]' OR INSTR(column_type, '?') OR INSTR(column_default, '?'))
 			AND table_schema `+session.UserSchemas)
+
 		for name, list := range columns {
 			if err := s.redefineTable(ctx, w, name, list); err != nil {
 				return fmt.Errorf("read the definition of %q: %w", name, err)
 			}
 		}
+
 		return err
 	})
 }
@@ -55,6 +61,7 @@ func (s *Server) redefineTable(ctx context.Context, w io.Writer, name string, co
 	if create == "" { // a view
 		return err
 	}
+
 	t := tabledef.Table{Database: columns[0]["db"], Name: columns[0]["tbl"], Query: func(ctx context.Context, query string) ([]sqlconn.Row, error) {
 		return s.Session.Query(ctx, query)
 	}}
@@ -63,32 +70,42 @@ func (s *Server) redefineTable(ctx context.Context, w io.Writer, name string, co
 			return err
 		}
 	}
-	_, err = fmt.Fprintf(w, "%sUSE %s;\nDROP TABLE %s;\n%s;\n", s.dialect().rowsPreamble(), sqlconn.QuoteName(t.Database), name, create)
+
+	_, err = fmt.Fprintf(w, "%sUSE %s;\nDROP TABLE %s;\n%s;\n",
+		s.dialect().rowsPreamble(), sqlconn.QuoteName(t.Database), name, create)
 	return err
 }
 
-// writeDefiners lets a view be built on another before the dump's accounts are in force: the other's definer must exist, and be able
-// to read the databases that it names. The dump's accounts then replace these.
+// writeDefiners lets a view be built on another before the dump's accounts are in force: the
+// other's definer must exist, and be able to read the databases that it names. The dump's accounts
+// then replace these.
 func (s *Server) writeDefiners(ctx context.Context, w io.Writer, login string) error {
 	var views []sqlconn.Row
 	databases, err1 := s.Databases(ctx)
 	err2 := s.Each(ctx, func(r sqlconn.Row) { views = append(views, r) },
 		"SELECT table_schema db, table_name name, definer definer, view_definition body FROM information_schema.views WHERE table_schema "+session.UserSchemas)
+
 	var text strings.Builder
 	for _, v := range views {
 		at := strings.LastIndexByte(v["definer"], '@')
 		user, host := v["definer"][:max(at, 0)], v["definer"][at+1:] // a role has no host
-		if host == "" || v["definer"] == "root@localhost" || !slices.ContainsFunc(views, func(o sqlconn.Row) bool { return strings.Contains(o["body"], tableName(v)) }) {
+		if host == "" ||
+			v["definer"] == "root@localhost" ||
+			!slices.ContainsFunc(views, func(o sqlconn.Row) bool { return strings.Contains(o["body"], tableName(v)) }) {
 			continue
 		}
+
 		account := sqlconn.QuoteName(user) + "@" + sqlconn.QuoteName(host)
 		fmt.Fprintf(&text, "CREATE USER IF NOT EXISTS %s %s ACCOUNT LOCK;\n", account, login)
+
 		for _, name := range databases {
 			if name == v["db"] || strings.Contains(v["body"], sqlconn.QuoteName(name)+".") {
-				fmt.Fprintf(&text, "GRANT SELECT, EXECUTE, SHOW VIEW ON %s.* TO %s;\n", sqlconn.QuoteName(name), account)
+				fmt.Fprintf(&text, "GRANT SELECT, EXECUTE, SHOW VIEW ON %s.* TO %s;\n",
+					sqlconn.QuoteName(name), account)
 			}
 		}
 	}
+
 	_, err := io.WriteString(w, text.String())
 	return errors.Join(err1, err2, err)
 }

@@ -16,6 +16,7 @@ func TestZoneTests(t *testing.T) {
 		{"name": "d", "type": "float", "extra": "STORED GENERATED", "formula": "`at`"},
 		{"name": "e", "type": "int", "extra": "STORED GENERATED", "formula": "`n`"},
 	}
+
 	if got, want := zoneTests(columns, true), "`a` <=> (DATE(`at`)) AND `b` <=> (from_unixtime(1,'%d'))"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

@@ -16,7 +16,8 @@ import (
 
 const utc = "+00:00"
 
-// writeInZone writes a table's rows in the time zone in which a load computes their generated columns as they are stored.
+// writeInZone writes a table's rows in the time zone in which a load computes their generated
+// columns as they are stored.
 func (s *Server) writeInZone(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
 	zone, err := s.findZone(ctx, table)
 	switch {
@@ -27,10 +28,12 @@ func (s *Server) writeInZone(ctx context.Context, w io.Writer, table sqlconn.Row
 	case zone == "", zone == utc:
 		return s.writeTable(ctx, w, table, exact)
 	}
+
 	enter := func(zone string) error {
 		_, err := fmt.Fprintf(w, "SET time_zone=_utf8mb4 x'%x';\n", zone)
 		return errors.Join(err, s.Exec(ctx, "SET time_zone=?", zone))
 	}
+
 	return cmp.Or(enter(zone), s.writeTable(ctx, w, table, exact), enter(utc))
 }
 
@@ -39,15 +42,18 @@ func (s *Server) findZone(ctx context.Context, table sqlconn.Row) (found string,
 	var columns []sqlconn.Row
 	err = s.Each(ctx, func(r sqlconn.Row) { columns = append(columns, r) }, `SELECT column_name name, data_type type, extra extra, generation_expression formula,
 		@@global.time_zone zone FROM information_schema.columns WHERE table_schema=? AND table_name=?`, table["db"], table["name"])
+
 	tests := zoneTests(columns, s.Version.Flavor == flavor.MySQL)
 	if tests == "" {
 		return utc, err
 	}
 	defer func() { err = errors.Join(err, s.Exec(ctx, "SET time_zone=?", utc)) }()
+
 	zones := []string{utc, columns[0]["zone"]}
 	for offset := -12 * 3600; offset <= 13*3600; offset += 1800 {
 		zones = append(zones, time.Time{}.In(time.FixedZone("", offset)).Format("-07:00"))
 	}
+
 	for _, zone := range zones {
 		fits := true
 		err := errors.Join(s.Exec(ctx, "SET time_zone=?", zone),
@@ -56,6 +62,7 @@ func (s *Server) findZone(ctx context.Context, table sqlconn.Row) (found string,
 			return zone, err
 		}
 	}
+
 	return "", nil
 }
 
@@ -67,16 +74,21 @@ func zoneTests(columns []sqlconn.Row, escaped bool) string {
 		if escaped {
 			formula = strings.NewReplacer(`\'`, `'`, `\\`, `\`).Replace(formula)
 		}
+
 		zoned := strings.Contains(formula, "from_unixtime(") || slices.ContainsFunc(columns, func(other sqlconn.Row) bool {
 			return other["type"] == "timestamp" && strings.Contains(formula, sqlconn.QuoteName(other["name"]))
 		})
 		if c["type"] == "date" {
 			formula = "DATE(" + formula + ")"
 		}
+
 		// A rounded fraction would fit in no zone.
-		if zoned && strings.Contains(c["extra"], "STORED") && !slices.Contains([]string{"float", "double", "decimal"}, c["type"]) {
+		if zoned &&
+			strings.Contains(c["extra"], "STORED") &&
+			!slices.Contains([]string{"float", "double", "decimal"}, c["type"]) {
 			tests = append(tests, sqlconn.QuoteName(c["name"])+" <=> ("+formula+")")
 		}
 	}
+
 	return strings.Join(tests, " AND ")
 }

@@ -75,10 +75,13 @@ func (c *Cloner) checkCopy(ctx context.Context, m *compare.Manifest) error {
 		if err != nil {
 			return fmt.Errorf("compare the copy: %w", err)
 		}
+
 		if len(found) > 0 {
-			c.Notify("If a table or an account was changed during the copy, try again. To accept a difference, add verify_skip %q to drover.conf.", found[0].Path())
+			c.Notify("If a table or an account was changed during the copy, try again. To accept a difference, add verify_skip %q to drover.conf.",
+				found[0].Path())
 			return errors.New("the copy differs: " + compare.Summarize(found, len(found)))
 		}
+
 		return nil
 	})
 }

@@ -70,6 +70,7 @@ func (j Journal) write(old savedState) error {
 	if err != nil {
 		return fmt.Errorf("write %s: %w", j.file(), err)
 	}
+
 	return nil
 }
 

@@ -33,28 +33,35 @@ func (c *Cloner) dropAndLoad(ctx context.Context, dump func(io.Writer) error, op
 	if err != nil {
 		return fmt.Errorf("%s: read its account: %w", s.ServerName, err)
 	}
+
 	if err := c.Reset(ctx); err != nil {
 		return err
 	}
+
 	if err := s.rollBackPrepared(ctx); err != nil {
 		return err
 	}
+
 	databases, err := s.Databases(ctx)
 	if err != nil {
 		return err
 	}
+
 	for _, name := range databases {
 		if err := s.dropDatabase(ctx, name); err != nil {
 			return err
 		}
 	}
+
 	if err := c.load(ctx, dump, options...); err != nil {
 		return err
 	}
+
 	return loadAccounts(context.WithoutCancel(ctx))
 }
 
-// dropDatabase leaves the database in place if its folder has other files, as from SELECT INTO OUTFILE. A dump replaces its tables.
+// dropDatabase leaves the database in place if its folder has other files, as from SELECT INTO
+// OUTFILE. A dump replaces its tables.
 func (s *Server) dropDatabase(ctx context.Context, name string) error {
 	const errNotEmpty = 1010
 	was, err := s.One(ctx, "SELECT default_collation_name c FROM information_schema.schemata WHERE schema_name=?", name)
@@ -64,6 +71,7 @@ func (s *Server) dropDatabase(ctx context.Context, name string) error {
 	if sqlconn.IsError(err, errNotEmpty) {
 		return s.Do(ctx, "keep the database", "ALTER DATABASE "+sqlconn.QuoteName(name)+" COLLATE "+sqlconn.QuoteName(was["c"]))
 	}
+
 	return err
 }
 
@@ -86,16 +94,19 @@ func (c *Cloner) lockedOut(ctx context.Context, account sqlconn.Row) bool {
 	return true
 }
 
-// loadAccounts runs FLUSH PRIVILEGES, so that the accounts loaded from a dump take effect. If Drover then can't log in, it
-// restores its login's old row of mysql.global_priv (account), and with it the old password.
+// loadAccounts runs FLUSH PRIVILEGES, so that the accounts loaded from a dump take effect. If
+// Drover then can't log in, it restores its login's old row of mysql.global_priv (account), and
+// with it the old password.
 func (c *Cloner) loadAccounts(ctx context.Context, account sqlconn.Row) error {
 	s := c.Local
 	if err := s.Do(ctx, "load the accounts", "FLUSH LOCAL PRIVILEGES"); err != nil {
 		return err
 	}
+
 	if !c.lockedOut(ctx, account) {
 		return nil
 	}
+
 	return s.Do(ctx, "keep the password of "+account["User"], "REPLACE INTO mysql.global_priv VALUES (?, ?, ?); FLUSH LOCAL PRIVILEGES",
 		account["Host"], account["User"], account["Priv"])
 }
@@ -106,13 +117,16 @@ const readLoadLimits = "SELECT @@global.max_allowed_packet bytes, @@global.log_b
 // load runs the SQL that dump writes on the local server, outside the binary log.
 func (c *Cloner) load(ctx context.Context, dump func(io.Writer) error, options ...string) error {
 	c.Meter.Begin("loading "+c.Local.ServerName, 0, progress.Bytes)
+
 	limit, err := c.Local.One(ctx, readLoadLimits)
 	if err != nil {
 		return err
 	}
+
 	if old, err := c.journal().read(); err == nil && old.Limits != nil { // a killed load has not set them back
 		limit = old.Limits
 	}
+
 	// A row is longer as SQL than it was when the primary accepted it. MySQL refuses a function that is not declared
 	// deterministic, even in a session without the binary log. And a table may be too wide for an older row format.
 	const set = "SET GLOBAL max_allowed_packet=?, GLOBAL log_bin_trust_function_creators=?, GLOBAL innodb_default_row_format=?"
@@ -120,8 +134,10 @@ func (c *Cloner) load(ctx context.Context, dump func(io.Writer) error, options .
 		return err
 	}
 	defer c.Local.Exec(context.WithoutCancel(ctx), set, limit.Uint("bytes"), limit.Uint("trust"), limit["format"]) //nolint:errcheck // a restart sets them back too
+
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
+
 	r, w := io.Pipe()
 	dumped := make(chan struct{})
 	go func() {
@@ -131,10 +147,12 @@ func (c *Cloner) load(ctx context.Context, dump func(io.Writer) error, options .
 		}
 		w.Close()
 	}()
+
 	loader := c.Local.dialect().loader()
 	if err := c.Local.RunClient(ctx, r, nil, loader[0], slices.Concat(loader[1:], loadOptions, options)...); err != nil {
 		fail(err)
 	}
+
 	r.Close()
 	<-dumped
 	return context.Cause(ctx)

@@ -14,12 +14,14 @@ import (
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// A clone of MySQL is a dump, as that of MariaDB. CLONE INSTANCE would drop the old data before the copy has arrived, and
-// leave MyISAM tables empty.
+// A clone of MySQL is a dump, as that of MariaDB. CLONE INSTANCE would drop the old data before the
+// copy has arrived, and leave MyISAM tables empty.
 
 func (mySQL) checkCopy(s, p *Server) (bool, error) {
-	if ours, theirs := s.Version.Series(), p.Version.Series(); ours != theirs {
-		return false, fmt.Errorf("MySQL %s can't load a copy of %s, which runs %s: bring both to the same series first", ours, p.ServerName, theirs)
+	ours, theirs := s.Version.Series(), p.Version.Series()
+	if ours != theirs {
+		return false, fmt.Errorf("MySQL %s can't load a copy of %s, which runs %s: bring both to the same series first",
+			ours, p.ServerName, theirs)
 	}
 	return false, needPrograms("install MySQL's client programs", "mysql", "mysqldump")
 }
@@ -44,82 +46,102 @@ func (m mySQL) dump(ctx context.Context, c *Cloner, s *Server, i *Image, w io.Wr
 	if err := s.checkKeysShown(ctx); err != nil {
 		return err
 	}
+
 	var databases []string
 	definitions := func(w io.Writer, databases []string, options ...string) error {
 		if len(databases) == 0 {
 			return nil
 		}
+
 		return s.RunClient(ctx, nil, w, "mysqldump", slices.Concat(options, []string{
 			"--no-data", "--skip-lock-tables", "--no-tablespaces", "--set-gtid-purged=OFF", "--column-statistics=0",
 			"--default-character-set=utf8mb4", "--databases", "--",
 		}, databases)...)
 	}
+
 	err := s.withSession(ctx, func(reader *Server) error {
 		var tables []sqlconn.Row
 		err := s.withSession(ctx, func(freezer *Server) (err error) {
 			if err := freezer.freeze(ctx); err != nil {
 				return err
 			}
+
 			tables, err = c.snapshot(ctx, s, reader, i, func() (err error) {
-				if i.Position, err = freezer.ExecutedGTIDs(ctx); err == nil {
+				i.Position, err = freezer.ExecutedGTIDs(ctx)
+				if err == nil {
 					databases, err = freezer.Databases(ctx)
 				}
 				return errors.Join(err, freezer.Do(ctx, "let commits go on", "UNLOCK TABLES"))
 			})
+
 			return err
 		})
 		if err != nil {
 			return err
 		}
+
 		if err := reader.writeDefiners(ctx, w, "IDENTIFIED BY RANDOM PASSWORD"); err != nil {
 			return err
 		}
+
 		// With --routines, mysqldump fails on a database whose name has a quote or a backslash, even if it has none.
 		withRoutines, err := reader.Column(ctx, "name", "SELECT DISTINCT routine_schema name FROM information_schema.routines WHERE routine_schema "+session.UserSchemas)
 		if err != nil {
 			return err
 		}
+
 		if err := definitions(w, withRoutines, "--skip-triggers", "--no-create-info", "--routines"); err != nil { // views may call them
 			return err
 		}
+
 		if err := c.dumpTables(ctx, s, w, func(w io.Writer) error { return definitions(w, databases, "--skip-triggers") }); err != nil {
 			return err
 		}
+
 		if err := i.lockedRows.copyTo(w); err != nil {
 			return err
 		}
+
 		if err := reader.writeRows(ctx, w, tables, i); err != nil {
 			return err
 		}
+
 		return reader.writeSystemTables(ctx, w)
 	})
 	if err != nil {
 		return err
 	}
+
 	var last bytes.Buffer
 	if err := definitions(&last, databases, "--no-create-info", "--no-create-db", "--events"); err != nil {
 		return err
 	}
+
 	_, err = w.Write(endOfBody.ReplaceAll(last.Bytes(), []byte("\n$1")))
 	return err
 }
 
-// checkKeysShown returns an error if s hides the primary keys that it has generated. A dump would then lack those columns.
+// checkKeysShown returns an error if s hides the primary keys that it has generated. A dump would
+// then lack those columns.
 func (s *Server) checkKeysShown(ctx context.Context) error {
 	const name = "show_gipk_in_create_table_and_information_schema"
 	v, err := s.Variables(ctx, "SHOW GLOBAL VARIABLES LIKE '"+name+"'")
 	if v[name] == "OFF" {
-		return fmt.Errorf("%s hides generated primary keys from a copy: there, run SET GLOBAL %s=ON", s.ServerName, name)
+		return fmt.Errorf("%s hides generated primary keys from a copy: there, run SET GLOBAL %s=ON",
+			s.ServerName, name)
 	}
+
 	return err
 }
 
-// endOfBody matches the end of a trigger or event. MySQL can't load what mysqldump makes of a body that ends with a comment, or
-// that was stored with its semicolon, as happens when a client sends several statements at once.
+// endOfBody matches the end of a trigger or event. MySQL can't load what mysqldump makes of a body
+// that ends with a comment, or that was stored with its semicolon, as happens when a client sends
+// several statements at once.
 var endOfBody = lazy.Compile(`(?m);?\s*(\*/ ?;;)$`)
 
-// freeze blocks all commits until UNLOCK TABLES, because MySQL does not report the position of a snapshot. It first waits
-// for long statements to end: all other statements would queue behind the lock while it waits for them.
+// freeze blocks all commits until UNLOCK TABLES, because MySQL does not report the position of a
+// snapshot. It first waits for long statements to end: all other statements would queue behind the
+// lock while it waits for them.
 func (s *Server) freeze(ctx context.Context) error {
 	err := session.Poll(ctx, session.StatementTimeout, func() (bool, error) {
 		r, err := s.One(ctx, `SELECT COUNT(*) n FROM information_schema.processlist
@@ -127,16 +149,19 @@ func (s *Server) freeze(ctx context.Context) error {
 		if err != nil || r["n"] != "0" {
 			return false, err
 		}
+
 		err = s.Exec(ctx, "SET lock_wait_timeout=1; FLUSH TABLES WITH READ LOCK")
 		if sqlconn.IsError(err, sqlconn.CodeLockWait) {
 			time.Sleep(time.Second) // for the statements that have queued
 			return false, nil
 		}
+
 		return true, err
 	})
 	if errors.Is(err, session.ErrTooSlow) {
 		return fmt.Errorf("%s: a long statement, LOCK TABLES or a waiting commit is in the way (see SHOW PROCESSLIST)", s.ServerName)
 	}
+
 	return err
 }
 
@@ -145,15 +170,18 @@ func (s *Server) writeSystemTables(ctx context.Context, w io.Writer) error {
 	if _, err := io.WriteString(w, "BEGIN;\n"); err != nil {
 		return err
 	}
+
 	for _, name := range systemTables {
 		table := sqlconn.Row{"db": "mysql", "name": name}
 		if _, err := fmt.Fprintf(w, "DELETE FROM %s;\n", tableName(table)); err != nil {
 			return err
 		}
+
 		if err := s.writeTable(ctx, w, table, true); err != nil {
 			return fmt.Errorf("copy the table mysql.%s: %w", name, err)
 		}
 	}
+
 	_, err := io.WriteString(w, "COMMIT;\n")
 	return err
 }
@@ -164,20 +192,24 @@ func (mySQL) readLogins(ctx context.Context, c *Cloner) (func(context.Context) e
 	var accounts []sqlconn.Row
 	err := s.Each(ctx, func(r sqlconn.Row) { accounts = append(accounts, r) }, `SELECT Host, User, plugin, HEX(authentication_string) hash,
 		CONCAT(User, '@', Host)=CURRENT_USER() ours FROM mysql.user HAVING ours OR User='debian-sys-maint'`)
+
 	return func(ctx context.Context) error {
 		if err := s.Do(ctx, "load the accounts", "FLUSH LOCAL PRIVILEGES"); err != nil {
 			return err
 		}
+
 		for _, a := range accounts {
 			if a["User"] != "debian-sys-maint" && !c.lockedOut(ctx, a) {
 				continue
 			}
+
 			err := s.Do(ctx, "keep the password of "+a["User"], `UPDATE mysql.user SET plugin=?, authentication_string=UNHEX(?)
 				WHERE Host=? AND User=?; FLUSH LOCAL PRIVILEGES`, a["plugin"], a["hash"], a["Host"], a["User"])
 			if err != nil {
 				return err
 			}
 		}
+
 		return nil
 	}, err
 }

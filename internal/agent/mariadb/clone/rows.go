@@ -18,7 +18,8 @@ import (
 
 // A clone copies rows by itself, because mariadb-dump and mysqldump round FLOAT values to six digits.
 
-// insertSize limits the multi-row INSERT statements of an SQL dump: a statement ends once its values exceed this many bytes.
+// insertSize limits the multi-row INSERT statements of an SQL dump: a statement ends once its
+// values exceed this many bytes.
 const insertSize = 512 << 10
 
 func (mariaDB) rowsPreamble() string {
@@ -27,7 +28,8 @@ func (mariaDB) rowsPreamble() string {
 SET @current_end=` + currentEnd + ";\n"
 }
 
-// currentEnd is where the current rows of a versioned table end on this server: in 2038 or, from MariaDB 11.5 on, in 2106.
+// currentEnd is where the current rows of a versioned table end on this server: in 2038 or, from
+// MariaDB 11.5 on, in 2106.
 const currentEnd = "COALESCE(FROM_UNIXTIME(4294967295.999999), FROM_UNIXTIME(2147483647.999999))"
 
 // beginSnapshot starts a transaction with a consistent snapshot.
@@ -35,9 +37,10 @@ func (s *Server) beginSnapshot(ctx context.Context) error {
 	return s.Exec(ctx, compare.Settings+"; SET net_write_timeout=3600, wait_timeout=3600; START TRANSACTION WITH CONSISTENT SNAPSHOT")
 }
 
-// snapshotPosition returns the GTID position of the session's snapshot. MariaDB passes it through variables that all sessions
-// share, so another session that reads any status, as a role check does, can replace it with a later one. A clone would then
-// lack the transactions in between. So an answer counts only after it has come several times in a row.
+// snapshotPosition returns the GTID position of the session's snapshot. MariaDB passes it through
+// variables that all sessions share, so another session that reads any status, as a role check
+// does, can replace it with a later one. A clone would then lack the transactions in between. So an
+// answer counts only after it has come several times in a row.
 func (s *Server) snapshotPosition(ctx context.Context) (gtid.List, error) {
 	const repeats, attempts = 8, 1000
 	var last sqlconn.Row
@@ -47,18 +50,24 @@ func (s *Server) snapshotPosition(ctx context.Context) (gtid.List, error) {
 		if err != nil {
 			return nil, err
 		}
+
 		if !maps.Equal(at, last) {
-			last, same = at, 0
+			last = at
+			same = 0
 		}
-		if same++; same == repeats {
+
+		same++
+		if same == repeats {
 			return s.PositionAt(ctx, at["Binlog_snapshot_file"], at.Uint("Binlog_snapshot_position"))
 		}
 	}
+
 	return nil, errors.New("the position of the snapshot keeps changing: try again")
 }
 
-// tables returns the user tables in two lists: those that a consistent snapshot covers (InnoDB tables and sequences), and
-// all others. It skips engines that keep their rows in other tables, such as FEDERATED.
+// tables returns the user tables in two lists: those that a consistent snapshot covers (InnoDB
+// tables and sequences), and all others. It skips engines that keep their rows in other tables,
+// such as FEDERATED.
 func (s *Server) tables(ctx context.Context) (covered, others []sqlconn.Row, err error) {
 	err = s.Each(ctx, func(r sqlconn.Row) {
 		if r["engine"] == "InnoDB" || r["type"] == "SEQUENCE" {
@@ -69,6 +78,7 @@ func (s *Server) tables(ctx context.Context) (covered, others []sqlconn.Row, err
 	}, `SELECT table_schema db, table_name name, table_type type, engine engine FROM information_schema.tables
 		WHERE `+compare.HasRows+` AND table_schema `+session.UserSchemas+`
 		ORDER BY BINARY table_schema, BINARY table_name`)
+
 	return covered, others, err
 }
 
@@ -79,12 +89,14 @@ func (s *Server) writeRows(ctx context.Context, w io.Writer, tables []sqlconn.Ro
 	if _, err := io.WriteString(w, s.dialect().rowsPreamble()); err != nil {
 		return err
 	}
+
 	for _, t := range tables {
 		exact := i.exact && !i.manifest.Skip(compare.Object{Database: t["db"], Name: t["name"]})
 		if err := i.manifest.ReadRows(ctx, s, t["db"], t["name"], func() error { return s.writeInZone(ctx, w, t, exact) }); err != nil {
 			return fmt.Errorf("copy the table %q: %w", t["db"]+"."+t["name"], err)
 		}
 	}
+
 	return nil
 }
 
@@ -103,7 +115,8 @@ func newColumn(name, dataType string) column {
 	switch dataType {
 	case "tinyint", "smallint", "mediumint", "int", "bigint", "decimal", "year":
 	case "float", "double":
-		c.read, c.quote = "CAST("+c.name+" AS DOUBLE)", "'"
+		c.read = "CAST(" + c.name + " AS DOUBLE)"
+		c.quote = "'"
 	case "enum", "set", "bit":
 		c.read = "CAST(" + c.name + " AS UNSIGNED)"
 	case "date", "time", "datetime", "timestamp", "inet4", "inet6", "uuid":
@@ -111,17 +124,20 @@ func newColumn(name, dataType string) column {
 	case "json":
 		c.json = true
 	case "geometry", "point", "linestring", "polygon", "multipoint", "multilinestring", "multipolygon", "geometrycollection", "geomcollection":
-		c.raw, c.shape = true, true
+		c.raw = true
+		c.shape = true
 	default:
 		c.raw = true
 	}
+
 	return c
 }
 
 // rowEnd returns the column that ends a row's period. A current row stays current on a server of another series.
 func rowEnd(start, name string) column {
 	c := newColumn(name, "timestamp")
-	c.read, c.null = "NULLIF("+compare.RowEnd(start, name)+", "+currentEnd+")", "@current_end"
+	c.read = "NULLIF(" + compare.RowEnd(start, name) + ", " + currentEnd + ")"
+	c.null = "@current_end"
 	return c
 }
 
@@ -137,12 +153,15 @@ func (c column) appendValue(b []byte, value string, present bool) []byte {
 	case c.raw:
 		return append(hex.AppendEncode(append(b, "x'"...), []byte(value)), '\'')
 	}
+
 	return append(b, c.quote+value+c.quote...)
 }
 
 // columns returns the columns of table that an INSERT can set.
 func (s *Server) columns(ctx context.Context, table sqlconn.Row, exact bool) (list []column, err error) {
-	start, end, timed := "row_start", "row_end", true
+	start := "row_start"
+	end := "row_end"
+	timed := true
 	err = s.Each(ctx, func(r sqlconn.Row) {
 		switch r["formula"] {
 		case "":
@@ -150,19 +169,23 @@ func (s *Server) columns(ctx context.Context, table sqlconn.Row, exact bool) (li
 		case "ROW START":
 			start = r["name"]
 		case "ROW END":
-			end, timed = r["name"], r["type"] == "timestamp"
+			end = r["name"]
+			timed = r["type"] == "timestamp"
 		}
 	}, `SELECT column_name name, data_type type, generation_expression formula FROM information_schema.columns
 		WHERE table_schema=? AND table_name=? ORDER BY ordinal_position`, table["db"], table["name"])
+
 	if table["type"] == "SYSTEM VERSIONED" && timed {
 		list = append(list, newColumn(start, "timestamp"), rowEnd(start, end))
 	}
 	if err == nil && exact && !timed {
 		var old sqlconn.Row
-		if old, err = s.One(ctx, "SELECT 1 FROM "+tableName(table)+" FOR SYSTEM_TIME ALL WHERE "+sqlconn.QuoteName(end)+" < ~0 LIMIT 1"); old != nil {
+		old, err = s.One(ctx, "SELECT 1 FROM "+tableName(table)+" FOR SYSTEM_TIME ALL WHERE "+sqlconn.QuoteName(end)+" < ~0 LIMIT 1")
+		if old != nil {
 			return nil, errors.New("its history has transaction IDs, which no other server can load: run DELETE HISTORY, or version it by time")
 		}
 	}
+
 	return list, err
 }
 
@@ -171,24 +194,30 @@ func (s *Server) writeTable(ctx context.Context, w io.Writer, table sqlconn.Row,
 	if err != nil {
 		return err
 	}
+
 	var names, reads, aliases []string
 	for i, c := range columns {
 		aliases = append(aliases, fmt.Sprint("c", i))
-		names, reads = append(names, c.name), append(reads, c.read+" "+aliases[i])
+		names = append(names, c.name)
+		reads = append(reads, c.read+" "+aliases[i])
 	}
+
 	name := tableName(table)
 	query := "SELECT " + strings.Join(reads, ",") + " FROM " + name
 	if table["type"] == "SYSTEM VERSIONED" {
 		query += " FOR SYSTEM_TIME ALL"
 	}
+
 	var values []byte // of the rows so far, each followed by a comma
 	var failed error
 	flush := func() {
 		if len(values) > 0 && failed == nil {
-			_, failed = fmt.Fprintf(w, "INSERT INTO %s (%s) VALUES %s;\n", name, strings.Join(names, ","), values[:len(values)-1])
+			_, failed = fmt.Fprintf(w, "INSERT INTO %s (%s) VALUES %s;\n",
+				name, strings.Join(names, ","), values[:len(values)-1])
 		}
 		values = values[:0]
 	}
+
 	err = s.Each(ctx, func(r sqlconn.Row) {
 		values = append(values, '(')
 		for i, c := range columns {
@@ -198,13 +227,16 @@ func (s *Server) writeTable(ctx context.Context, w io.Writer, table sqlconn.Row,
 			}
 			values = append(c.appendValue(values, value, present), ',')
 		}
-		if values = append(values[:len(values)-1], "),"...); len(values) > insertSize {
+
+		values = append(values[:len(values)-1], "),"...)
+		if len(values) > insertSize {
 			flush()
 		}
 	}, query)
 	if err != nil {
 		return err
 	}
+
 	flush()
 	return failed
 }

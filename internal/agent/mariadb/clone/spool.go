@@ -16,14 +16,17 @@ func newSpool(folder string) (spool, error) {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return spool{}, fmt.Errorf("create rescue_folder: %w", err)
 	}
+
 	f, err := os.CreateTemp(folder, ".drover-*")
 	if err != nil {
 		return spool{}, fmt.Errorf("write in rescue_folder: %w", err)
 	}
+
 	if err := os.Remove(f.Name()); err != nil {
 		f.Close()
 		return spool{}, err
 	}
+
 	return spool{f}, nil
 }
 
@@ -33,10 +36,12 @@ func (s spool) fill(write func(io.Writer) error) error {
 	if err != nil {
 		return err
 	}
+
 	if err := write(w); err != nil {
 		_ = w.Close() // the first error is the cause
 		return err
 	}
+
 	return w.Close()
 }
 
@@ -57,6 +62,7 @@ func (s spool) copyTo(w io.Writer) error {
 		return err
 	}
 	defer r.Close()
+
 	_, err = r.WriteTo(w)
 	return err
 }

@@ -93,14 +93,15 @@ func (c *Cloner) Undo(ctx context.Context) (Restored, error) {
 	}, nil
 }
 
-// reload loads the old data, and returns the objects that are not as they were. It goes on after an error, because the object that
-// has stopped the clone is likely to be there too.
+// reload loads the old data, and returns the objects that are not as they were. It goes on after an
+// error, because the object that has stopped the clone is likely to be there too.
 func (c *Cloner) reload(ctx context.Context, old *savedState) (lost []string, err error) {
 	f, err := os.Open(cmp.Or(old.Rescued, c.journal().oldDataFile()))
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
+
 	c.Notify("The clone is unfinished, so %s loads its old data again.", c.Local.ServerName)
 	err = c.replaceData(ctx, func(w io.Writer) error {
 		if old.Rescued == "" {
@@ -112,15 +113,18 @@ func (c *Cloner) reload(ctx context.Context, old *savedState) (lost []string, er
 	if err != nil {
 		return nil, err
 	}
+
 	scope, err := c.Local.Scope(ctx)
 	if err == nil {
 		scope.Skip = func(compare.Object) bool { return false } // verify_skip may have changed
 		err = c.Local.withSession(ctx, func(s *Server) error {
-			if err = s.Exec(ctx, compare.Settings); err == nil {
+			err = s.Exec(ctx, compare.Settings)
+			if err == nil {
 				lost, err = old.Digest.Check(ctx, s.Session, scope)
 			}
 			return err
 		})
 	}
+
 	return lost, err
 }

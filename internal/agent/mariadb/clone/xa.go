@@ -11,8 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// A server logs the rows of an XA transaction at XA PREPARE, but no snapshot shows them before XA COMMIT. A copy from in
-// between would never get them.
+// A server logs the rows of an XA transaction at XA PREPARE, but no snapshot shows them before XA
+// COMMIT. A copy from in between would never get them.
 var errPrepared = errors.New("has a prepared XA transaction, which a copy would miss: see XA RECOVER, and try again when it has ended")
 
 // xaLimit is how long a clone waits for a moment without prepared transactions.
@@ -31,10 +31,12 @@ func awaitXA(ctx context.Context, job func() error) (err error) {
 func (s *Server) prepared(ctx context.Context) (ids []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, session.StatementTimeout)
 	defer cancel()
+
 	err = s.Each(ctx, func(r sqlconn.Row) {
 		n := min(int(r.Uint("gtrid_length")), len(r["data"]))
 		ids = append(ids, fmt.Sprintf("x'%x', x'%x', %d", r["data"][:n], r["data"][n:], r.Uint("formatID")))
 	}, "XA RECOVER")
+
 	return ids, err
 }
 
@@ -55,19 +57,23 @@ func (s *Server) watchXA(ctx context.Context, job func() error) (bool, error) {
 	if err := errors.Join(err1, err2, job()); err != nil {
 		return false, err
 	}
+
 	last, err1 := s.prepared(ctx)
 	after, err2 := s.Variables(ctx, counters)
 	return len(first)+len(last) > 0 || !maps.Equal(before, after), errors.Join(err1, err2)
 }
 
-// rollBackPrepared frees the tables of a server whose data is about to be replaced. Such a transaction outlives its session.
+// rollBackPrepared frees the tables of a server whose data is about to be replaced. Such a
+// transaction outlives its session.
 func (s *Server) rollBackPrepared(ctx context.Context) error {
 	const errRolledBack = 1402 // MariaDB's answer if the transaction has changed nothing
 	ids, err := s.prepared(ctx)
 	for _, id := range ids {
-		if err := s.Do(ctx, "roll back the XA transaction "+id, "XA ROLLBACK "+id); err != nil && !sqlconn.IsError(err, errRolledBack) {
+		err := s.Do(ctx, "roll back the XA transaction "+id, "XA ROLLBACK "+id)
+		if err != nil && !sqlconn.IsError(err, errRolledBack) {
 			return err
 		}
 	}
+
 	return err
 }

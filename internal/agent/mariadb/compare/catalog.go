@@ -17,8 +17,9 @@ type catalog = map[Object]string
 // A reader returns a part of a server's catalog.
 type reader func(context.Context, Session) (catalog, error)
 
-// readers returns the readers for all but the definitions of tables. In their queries, kind, db and name identify an object, and
-// the other columns describe it. They leave out what replication does not keep equal, such as the status of an event.
+// readers returns the readers for all but the definitions of tables. In their queries, kind, db and
+// name identify an object, and the other columns describe it. They leave out what replication does
+// not keep equal, such as the status of an event.
 func (sc *Scope) readers() []reader {
 	soon := sc.Start.Add(48 * time.Hour).Format(time.DateOnly)
 	return []reader{
@@ -40,6 +41,7 @@ func (sc *Scope) routines() []string {
 		return []string{`SELECT LOWER(type) kind, db, name, body, param_list, returns, definer, sql_mode, security_type, is_deterministic,
 			sql_data_access, aggregate FROM mysql.proc WHERE db ` + sc.Schemas}
 	}
+
 	return []string{
 		`SELECT LOWER(routine_type) kind, routine_schema db, routine_name name, routine_definition body, definer, sql_mode, security_type,
 			is_deterministic, sql_data_access FROM information_schema.routines WHERE routine_schema ` + sc.Schemas,
@@ -62,12 +64,15 @@ func (sc *Scope) accounts() (queries []string) {
 			IFNULL(JSON_VALUE(Priv, '$.password_lifetime'), -1) lifetime FROM mysql.global_priv)`)
 		global = "(SELECT User, Host, CAST(JSON_VALUE(Priv, '$.access') AS UNSIGNED) % (1<<39) access FROM mysql.global_priv)" // those of 10.11
 	}
+
 	if !sc.Mixed {
 		tables = append(tables, global)
 	}
+
 	for _, table := range tables {
 		queries = append(queries, "SELECT 'account' kind, CONCAT(User, '@', Host) name, t.* FROM "+table+" t"+sharedAccounts)
 	}
+
 	return queries
 }
 
@@ -82,17 +87,21 @@ func (sc *Scope) list(queries ...string) reader {
 			if err != nil {
 				return nil, err
 			}
+
 			for _, r := range rows {
-				if o := (Object{r["kind"], r["db"], r["name"]}); !sc.Skip(o) && o != (Object{Kind: "account", Name: sc.Login}) {
+				o := (Object{r["kind"], r["db"], r["name"]})
+				if !sc.Skip(o) && o != (Object{Kind: "account", Name: sc.Login}) {
 					lines[o] = append(lines[o], describeRow(r))
 				}
 			}
 		}
+
 		all := catalog{}
 		for o, list := range lines {
 			slices.Sort(list)
 			all[o] = strings.Join(list, "\n")
 		}
+
 		return all, nil
 	}
 }
@@ -111,12 +120,14 @@ func (sc *Scope) tableNames() reader {
 	return sc.list(`SELECT 'table' kind, table_schema db, table_name name FROM information_schema.tables WHERE table_type<>'VIEW' AND table_schema ` + sc.Schemas)
 }
 
-// viewTexts reads the queries of the views. A server rewrites a query when it loads it, so equal views may have other texts.
+// viewTexts reads the queries of the views. A server rewrites a query when it loads it, so equal
+// views may have other texts.
 func (sc *Scope) viewTexts() reader {
 	return sc.list(`SELECT 'view' kind, table_schema db, table_name name, view_definition body FROM information_schema.views WHERE table_schema ` + sc.Schemas)
 }
 
-// explain returns the differences between two catalogs. It shows only parts of tables: the other objects may hold passwords.
+// explain returns the differences between two catalogs. It shows only parts of tables: the other
+// objects may hold passwords.
 func explain(found map[Object]pair[string]) (list []Finding) {
 	for _, o := range sorted(found) {
 		text := "has another definition"
@@ -130,7 +141,9 @@ func explain(found map[Object]pair[string]) (list []Finding) {
 		case o.Kind == "account":
 			text = "has another password or other privileges"
 		}
+
 		list = append(list, Finding{Object: o, Text: text})
 	}
+
 	return list
 }

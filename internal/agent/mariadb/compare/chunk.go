@@ -31,6 +31,7 @@ func (c chunk) query(columns string) string {
 	case c.transactional():
 		return "SELECT " + columns + c.from() + " WHERE " + c.where
 	}
+
 	// Writes wait for the whole query.
 	return "/*M! SET STATEMENT max_statement_time=2 FOR */ SELECT /*+ MAX_EXECUTION_TIME(2000) */ " + columns + c.from() + " WHERE " + c.where
 }
@@ -39,21 +40,25 @@ func (c chunk) checksum(ctx context.Context, s Session) (checksum, error) {
 	return readChecksum(ctx, s, c.query(c.checksumColumns()))
 }
 
-// split returns the first n rows of c, and the rest or nil. The first and the last chunk of a table are open, so they also
-// cover rows that only a replica has.
+// split returns the first n rows of c, and the rest or nil. The first and the last chunk of a table
+// are open, so they also cover rows that only a replica has.
 func (c chunk) split(ctx context.Context, s Session, n int) (head chunk, rest *chunk, err error) {
 	if c.key == nil {
 		return c, nil, nil
 	}
+
 	order := c.key.join(", ", func(_ int, col column) string { return c.sql() + "." + sqlconn.QuoteName(col.name) })
 	rows, err := s.Query(ctx, fmt.Sprintf("%s ORDER BY %s LIMIT %d, 1", c.query(c.key.id()+" id"), order, n-1))
 	if len(rows) == 0 {
 		return c, nil, err
 	}
+
 	last := rows[0]["id"]
-	if rest = (&chunk{c.rowSet, c.key, c.key.beyond(">", last)}); rest.where == c.where { // the index and the collation disagree
+	rest = (&chunk{c.rowSet, c.key, c.key.beyond(">", last)})
+	if rest.where == c.where { // the index and the collation disagree
 		return c, nil, err
 	}
+
 	c.where += " AND " + c.key.beyond("<=", last)
 	return c, rest, err
 }
@@ -67,24 +72,30 @@ func (l *Live) compareRows(ctx context.Context, t table, replicas []*Replica) er
 	if err != nil {
 		return err
 	}
+
 	for _, rs := range sets {
 		k, err := rs.findKey(ctx, l.Primary)
 		if err != nil {
 			return err
 		}
+
 		rs.period = nil // a cascade gives each server times of its own
+
 		for rest, size := (&chunk{&rs, k, "TRUE"}), firstChunk; rest != nil && len(pending(replicas, t.Object)) > 0; {
 			var c chunk
 			if c, rest, err = rest.split(ctx, l.Primary, size); err != nil {
 				return err
 			}
+
 			took, err := l.compareChunk(ctx, c, pending(replicas, t.Object))
 			if err != nil {
 				return err
 			}
+
 			size = nextSize(size, took)
 		}
 	}
+
 	return nil
 }
 
@@ -95,10 +106,13 @@ func (l *Live) compareChunk(ctx context.Context, c chunk, replicas []*Replica) (
 	if err != nil {
 		return 0, err
 	}
+
 	took := time.Since(begin)
-	if n, _ := strconv.ParseInt(want.rows, 10, 64); !c.history {
+	n, _ := strconv.ParseInt(want.rows, 10, 64)
+	if !c.history {
 		l.Rows += n
 	}
+
 	var unequal []*Replica
 	for _, r := range replicas {
 		var got checksum
@@ -106,15 +120,20 @@ func (l *Live) compareChunk(ctx context.Context, c chunk, replicas []*Replica) (
 		if err == nil {
 			got, err = c.checksum(ctx, r)
 		}
-		if r.note(c.Object, err); err == nil && got != want {
+
+		r.note(c.Object, err)
+		if err == nil && got != want {
 			unequal = append(unequal, r)
 		}
 	}
+
 	for _, r := range unequal {
 		f, err := l.narrow(ctx, r, c)
-		if r.note(c.Object, err); f != nil {
+		r.note(c.Object, err)
+		if f != nil {
 			r.Differences = append(r.Differences, *f)
 		}
 	}
+
 	return took, l.Rest(ctx, 0)
 }

@@ -1,5 +1,6 @@
-// Package compare finds the differences between the data of two MariaDB or MySQL servers. A Manifest checks a copy that stands
-// still, and a Live compares running replicas with their primary. Both only read. docs/design/database.md#comparing-copies has the reasons.
+// Package compare finds the differences between the data of two MariaDB or MySQL servers. A
+// Manifest checks a copy that stands still, and a Live compares running replicas with their
+// primary. Both only read. docs/design/database.md#comparing-copies has the reasons.
 package compare
 
 import (
@@ -59,7 +60,8 @@ func (o Object) String() string { return o.Kind + " " + printable(o.Path()) }
 
 // printable quotes text unless it is one plain word.
 func printable(text string) string {
-	if quoted := strconv.Quote(text); len(quoted) != len(text)+2 || text == "" || strings.ContainsFunc(text, unicode.IsSpace) {
+	quoted := strconv.Quote(text)
+	if len(quoted) != len(text)+2 || text == "" || strings.ContainsFunc(text, unicode.IsSpace) {
 		return quoted
 	}
 	return text
@@ -97,6 +99,7 @@ func mismatches[K, V comparable](source, copied map[K]V) map[K]pair[V] {
 			}
 		}
 	}
+
 	return found
 }
 
@@ -108,8 +111,10 @@ func Summarize(found []Finding, total int) string {
 	for _, f := range found[:min(len(found), 3)] {
 		texts = append(texts, f.String())
 	}
+
 	if more := total - len(texts); more > 0 {
 		texts = append(texts, fmt.Sprintf("and %d more", more))
 	}
+
 	return strings.Join(texts, "; ")
 }

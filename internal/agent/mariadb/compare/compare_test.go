@@ -90,6 +90,7 @@ func TestChanges(t *testing.T) {
 	if database.MySQL() == "" {
 		all = append(all, mariaDBChanges...)
 	}
+
 	for _, c := range all {
 		t.Run(c.name, func(t *testing.T) {
 			reset(t, c.setup)
@@ -104,15 +105,23 @@ func TestChanges(t *testing.T) {
 
 func wantClone(t *testing.T, duringDump func(*Manifest), text string) {
 	t.Helper()
-	m, s := &Manifest{Scope: scope()}, connect(t, source)
+
+	m := &Manifest{Scope: scope()}
+	s := connect(t, source)
 	must.NoError(t, m.ReadDefinitions(t.Context(), s))
+
 	for o := range m.listed {
-		must.NoError(t, m.ReadRows(t.Context(), s, o.Database, o.Name, func() error { duringDump(m); return nil }))
+		must.NoError(t, m.ReadRows(t.Context(), s, o.Database, o.Name, func() error {
+			duringDump(m)
+			return nil
+		}))
 	}
+
 	found, err := m.Check(t.Context(), connect(t, copied), func(_, _ int64) {})
 	must.NoError(t, err)
 	names, err := m.Digest().Check(t.Context(), connect(t, copied), scope())
-	if must.NoError(t, err); (len(names) == 0) != (len(found) == 0) && !strings.HasSuffix(t.Name(), "sequence") {
+	must.NoError(t, err)
+	if (len(names) == 0) != (len(found) == 0) && !strings.HasSuffix(t.Name(), "sequence") {
 		t.Errorf("the digest finds %q, and the manifest %v", names, found)
 	}
 	if got := cmp.Or(strings.Trim(fmt.Sprint(found), "[]"), "nothing"); got != text {

@@ -12,18 +12,21 @@ const (
 	freeFactor = 10              // after a lock, writers have the rows for this many times as long
 )
 
-// confirm returns the checksums of c at one GTID on both servers. c is one row, or a table without a key. They are unequal only
-// if they were so twice.
+// confirm returns the checksums of c at one GTID on both servers. c is one row, or a table without
+// a key. They are unequal only if they were so twice.
 func (l *Live) confirm(ctx context.Context, r *Replica, c chunk) (p pair[checksum], err error) {
 	deadline := time.Now().Add(l.Wait)
 	for unequal := 0; unequal < 2; {
 		l.held = 0
-		if err = r.CatchUp(ctx, holdLimit/2); err == nil { // writers must not wait for a replica that is known to lag
+		err = r.CatchUp(ctx, holdLimit/2)
+		if err == nil { // writers must not wait for a replica that is known to lag
 			p, err = l.lockAndRead(ctx, r, c)
 		}
+
 		if err := l.Rest(ctx, freeFactor*l.held); err != nil {
 			return p, err
 		}
+
 		switch {
 		case errors.Is(err, ErrLagging) && time.Now().Before(deadline):
 		case err != nil || p.source == p.copied:
@@ -32,42 +35,56 @@ func (l *Live) confirm(ctx context.Context, r *Replica, c chunk) (p pair[checksu
 			unequal++
 		}
 	}
+
 	return p, nil
 }
 
-// lockAndRead keeps writers off c until the replica has caught up. The primary's rows are then the same at every position that
-// the replica can be at.
+// lockAndRead keeps writers off c until the replica has caught up. The primary's rows are then the
+// same at every position that the replica can be at.
 func (l *Live) lockAndRead(ctx context.Context, r *Replica, c chunk) (p pair[checksum], err error) {
 	read := func(ctx context.Context, primary Session) (err error) {
-		if p.source, err = c.checksum(ctx, primary); err == nil {
+		p.source, err = c.checksum(ctx, primary)
+		if err == nil {
 			p.copied, err = c.checksum(ctx, r)
 		}
 		return err
 	}
+
 	lock := "LOCK TABLES " + c.sql() + " READ"
 	job := func(ctx context.Context) error { return read(ctx, l.Locker) }
+
 	switch {
 	case !c.transactional():
+
 	case c.key != nil:
 		lock = c.query(c.checksumColumns()) + " LOCK IN SHARE MODE"
+
 	default: // the table may be large, so it is read from snapshots; the SELECT keeps it from being renamed
 		begin := "START TRANSACTION WITH CONSISTENT SNAPSHOT; SELECT 1" + c.from() + " LIMIT 1"
-		err = l.locked(ctx, r, lock, func(ctx context.Context) error { return errors.Join(l.Primary.Exec(ctx, begin), r.Exec(ctx, begin)) })
+		err = l.locked(ctx, r, lock, func(ctx context.Context) error {
+			return errors.Join(l.Primary.Exec(ctx, begin), r.Exec(ctx, begin))
+		})
 		if err == nil {
 			err = read(ctx, l.Primary)
 		}
+
 		return p, errors.Join(err, l.Primary.Exec(ctx, "ROLLBACK"), r.Exec(ctx, "ROLLBACK"))
 	}
+
 	err = l.locked(ctx, r, lock, job)
 	return p, err
 }
 
-// locked takes a lock on the primary, lets the replica catch up, and runs job. If unlocking succeeds, the lock has held all along.
+// locked takes a lock on the primary, lets the replica catch up, and runs job. If unlocking
+// succeeds, the lock has held all along.
 func (l *Live) locked(ctx context.Context, r *Replica, lock string, job func(context.Context) error) error {
 	brief, cancel := context.WithTimeout(ctx, lockLimit)
 	defer cancel()
+
 	begin := time.Now()
-	// With autocommit, LOCK TABLES would not wait for InnoDB's transactions. The timeout ends the lock of a process that is suspended.
+
+	// With autocommit, LOCK TABLES would not wait for InnoDB's transactions. The timeout ends the
+	// lock of a process that is suspended.
 	err := l.Locker.Exec(brief, "SET autocommit=0, @idle=@@wait_timeout, wait_timeout=4; "+lock)
 	if err == nil {
 		err = r.CatchUp(brief, holdLimit)
@@ -75,9 +92,11 @@ func (l *Live) locked(ctx context.Context, r *Replica, lock string, job func(con
 	if err == nil {
 		err = job(brief)
 	}
+
 	if unlock := l.Locker.Exec(ctx, "ROLLBACK; UNLOCK TABLES; SET wait_timeout=@idle"); unlock != nil {
 		return unlock
 	}
+
 	l.held = time.Since(begin)
 	return err
 }

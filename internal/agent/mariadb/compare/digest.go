@@ -26,6 +26,7 @@ func (m *Manifest) Digest() Digest {
 		}
 		d.Hashes[o.String()] = fmt.Sprintf("%.12x", sha256.Sum256([]byte(text)))
 	}
+
 	return d
 }
 
@@ -33,14 +34,19 @@ func (m *Manifest) Digest() Digest {
 func (d Digest) Check(ctx context.Context, s Session, scope Scope) (differing []string, err error) {
 	m := Manifest{Scope: scope}
 	m.Start = d.Start
+
 	if err := m.ReadDefinitions(ctx, s); err != nil {
 		return nil, err
 	}
+
 	for o := range m.listed {
 		if err := m.ReadRows(ctx, s, o.Database, o.Name, func() error { return nil }); err != nil {
 			return nil, err
 		}
 	}
+
 	now := m.Digest().Hashes
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(d.Hashes)), func(name string) bool { return now[name] == d.Hashes[name] }), nil
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(d.Hashes)), func(name string) bool {
+		return now[name] == d.Hashes[name]
+	}), nil
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// A key is a unique index by which a table can be read in order. Its values travel as an ID: hexadecimal, between commas.
+// A key is a unique index by which a table can be read in order. Its values travel as an ID:
+// hexadecimal, between commas.
 type key struct {
 	index   string
 	columns []column
@@ -19,7 +20,8 @@ type key struct {
 // findKey returns the first such index, or nil.
 func (rs *rowSet) findKey(ctx context.Context, s Session) (*key, error) {
 	rows, err := s.Query(ctx, "SHOW INDEX FROM "+rs.sql())
-	columns, unfit := map[string][]column{}, map[string]bool{}
+	columns := map[string][]column{}
+	unfit := map[string]bool{}
 	for _, r := range rows {
 		index := r["Key_name"]
 		i := slices.IndexFunc(rs.columns, func(c column) bool { return c.name == r["Column_name"] })
@@ -32,17 +34,21 @@ func (rs *rowSet) findKey(ctx context.Context, s Session) (*key, error) {
 			columns[index] = append(columns[index], rs.columns[i])
 		}
 	}
+
 	for _, r := range rows {
 		if index := r["Key_name"]; !unfit[index] && columns[index] != nil {
 			return &key{index, columns[index]}, err
 		}
 	}
+
 	return nil, err
 }
 
-// ordered reports whether a server can seek to a value of c. It scans for an ENUM, which is cheap only behind another column.
+// ordered reports whether a server can seek to a value of c. It scans for an ENUM, which is cheap
+// only behind another column.
 func (c column) ordered(first bool) bool {
-	return slices.Contains(slices.Concat(numberTypes, quotedTypes, shortTypes), c.dataType) || c.dataType == "enum" && !first
+	return slices.Contains(slices.Concat(numberTypes, quotedTypes, shortTypes), c.dataType) ||
+		c.dataType == "enum" && !first
 }
 
 func (k *key) join(separator string, each func(int, column) string) string {
@@ -62,6 +68,7 @@ func (k *key) id() string {
 		case c.dataType == "enum":
 			return "HEX(CAST(" + sqlconn.QuoteName(c.name) + "+0 AS CHAR))"
 		}
+
 		return "HEX(" + c.text() + ")"
 	}) + ")"
 }
@@ -89,13 +96,17 @@ func (c column) literal(value []byte) string {
 
 // is returns the condition for the row with this ID.
 func (k *key) is(id string) string {
-	return k.join(" AND ", func(i int, c column) string { return sqlconn.QuoteName(c.name) + "=" + c.literal(value(id, i)) })
+	return k.join(" AND ", func(i int, c column) string {
+		return sqlconn.QuoteName(c.name) + "=" + c.literal(value(id, i))
+	})
 }
 
-// beyond returns the condition for the rows on one side of an ID; op is > or <=. MariaDB uses no index for (a, b) > (1, 2).
+// beyond returns the condition for the rows on one side of an ID; op is > or <=. MariaDB uses no
+// index for (a, b) > (1, 2).
 func (k *key) beyond(op, id string) string {
 	return "(" + k.join(" AND (", func(i int, c column) string {
-		name, bound := sqlconn.QuoteName(c.name), c.literal(value(id, i))
+		name := sqlconn.QuoteName(c.name)
+		bound := c.literal(value(id, i))
 		if i == len(k.columns)-1 {
 			return name + op + bound
 		}

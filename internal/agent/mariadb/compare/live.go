@@ -30,7 +30,8 @@ type Live struct {
 // A Replica is one server of a comparison, and its result.
 type Replica struct {
 	Session
-	// CatchUp waits until the replica shows all that the primary has committed so far. After limit it returns ErrLagging.
+	// CatchUp waits until the replica shows all that the primary has committed so far. After limit
+	// it returns ErrLagging.
 	CatchUp func(ctx context.Context, limit time.Duration) error
 
 	Differences []Finding
@@ -49,29 +50,37 @@ func (l *Live) Run(ctx context.Context) error {
 	if err := errors.Join(err, l.Primary.Exec(ctx, yield), l.Locker.Exec(ctx, yield)); err != nil {
 		return err
 	}
+
 	all := map[Object]table{}
 	for _, r := range l.Replicas {
 		if r.Err != nil {
 			continue
 		}
+
 		theirs, err := l.tables(ctx, r)
 		maps.Copy(all, theirs)
-		if r.Err = errors.Join(err, r.Exec(ctx, yield)); r.Err == nil && !l.TablesOnly {
+
+		r.Err = errors.Join(err, r.Exec(ctx, yield))
+		if r.Err == nil && !l.TablesOnly {
 			r.Err = l.compareCatalogs(ctx, r)
 		}
 	}
+
 	maps.Copy(all, tables)
+
 	for i, o := range sorted(all) {
 		l.Progress(int64(i), int64(len(all)))
 		if err := l.retryTable(ctx, all[o]); err != nil {
 			return err
 		}
 	}
+
 	for _, r := range l.Replicas {
 		if r.Err == nil { // it must have been a replica to the end
 			r.Err = r.CatchUp(ctx, l.Wait)
 		}
 	}
+
 	l.Tables = int64(len(tables))
 	return ctx.Err()
 }
@@ -82,13 +91,16 @@ func (l *Live) compareCatalogs(ctx context.Context, r *Replica) error {
 			return err
 		}
 	}
+
 	views := Replica{Session: r.Session, CatchUp: r.CatchUp}
 	err := l.compareDefinitions(ctx, &views, l.viewTexts())
+
 	for _, f := range views.Differences {
 		if r.pending(f.Object) {
 			r.Reworded = append(r.Reworded, f.Object)
 		}
 	}
+
 	return err
 }
 
@@ -114,6 +126,7 @@ func (l *Live) compareDefinitions(ctx context.Context, r *Replica, read reader) 
 	if err := cmp.Or(err1, err2, l.Rest(ctx, 0)); err != nil || maps.Equal(source, copied) { // as usual, which needs no wait
 		return err
 	}
+
 	var first map[Object]pair[string]
 	changed := map[Object]bool{}
 	for round := range definitionRounds {
@@ -121,16 +134,21 @@ func (l *Live) compareDefinitions(ctx context.Context, r *Replica, read reader) 
 		if err != nil {
 			return err
 		}
+
 		if round == 0 {
 			first = found
 		}
-		if intersect(first, found); len(first) == 0 {
+
+		intersect(first, found)
+		if len(first) == 0 {
 			return nil
 		}
+
 		for o, p := range first {
 			changed[o] = changed[o] || found[o] != p
 		}
 	}
+
 	for _, f := range explain(first) {
 		if changed[f.Object] {
 			r.note(f.Object, errChanging)
@@ -138,6 +156,7 @@ func (l *Live) compareDefinitions(ctx context.Context, r *Replica, read reader) 
 			r.Differences = append(r.Differences, f)
 		}
 	}
+
 	return nil
 }
 
@@ -146,13 +165,16 @@ func sample[K, V comparable](ctx context.Context, l *Live, r *Replica, round int
 	if err := l.Rest(ctx, time.Duration(round)*roundPause); err != nil {
 		return nil, err
 	}
+
 	source, err := read(ctx, l.Primary)
 	if err != nil {
 		return nil, err
 	}
+
 	if err := r.CatchUp(ctx, l.Wait); err != nil {
 		return nil, err
 	}
+
 	copied, err := read(ctx, r)
 	return mismatches(source, copied), err
 }
@@ -188,22 +210,30 @@ func (r *Replica) note(o Object, err error) {
 const tableAttempts = 4
 
 func (l *Live) retryTable(ctx context.Context, t table) error {
-	replicas, counted := slices.Clone(l.Replicas), l.Rows
+	replicas := slices.Clone(l.Replicas)
+	counted := l.Rows
 	failed := func(f Finding) bool { return f.Object == t.Object && f.Text != tooLarge }
 	for attempt := 0; attempt < tableAttempts && len(replicas) > 0; attempt++ {
 		for _, r := range replicas {
 			r.Unchecked = slices.DeleteFunc(r.Unchecked, failed)
 		}
+
 		l.Rows = counted
+
 		err := l.compareTable(ctx, t, replicas)
 		if err != nil && !ofObject(err) {
 			return err
 		}
+
 		for _, r := range pending(replicas, t.Object) {
 			r.note(t.Object, err)
 		}
-		replicas = slices.DeleteFunc(replicas, func(r *Replica) bool { return !slices.ContainsFunc(r.Unchecked, failed) })
+
+		replicas = slices.DeleteFunc(replicas, func(r *Replica) bool {
+			return !slices.ContainsFunc(r.Unchecked, failed)
+		})
 	}
+
 	return nil
 }
 
@@ -219,15 +249,19 @@ func (l *Live) compareTable(ctx context.Context, t table, replicas []*Replica) e
 			return err
 		}
 	}
+
 	for _, r := range pending(replicas, t.Object) {
 		r.note(t.Object, l.compareDefinitions(ctx, r, t.definition))
 	}
+
 	if len(pending(replicas, t.Object)) == 0 {
 		return nil
 	}
+
 	err := l.compareRows(ctx, t, replicas)
 	if sqlconn.IsMissingTable(err) { // it was dropped
 		return nil
 	}
+
 	return err
 }

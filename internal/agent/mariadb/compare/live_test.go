@@ -32,11 +32,14 @@ func TestChunks(t *testing.T) {
 	} {
 		t.Run(c.columns, func(t *testing.T) {
 			reset(t, "CREATE TABLE t ("+c.columns+"); INSERT INTO t VALUES "+c.values)
-			ctx, s := t.Context(), connect(t, source)
+			ctx := t.Context()
+			s := connect(t, source)
 			sets, err := (&table{Object: Object{KindTable, "d", "t"}, hasRows: true}).rowSets(ctx, s)
 			must.NoError(t, err)
+
 			k, err := sets[0].findKey(ctx, s)
 			must.NoError(t, err)
+
 			var counts string
 			for rest := (&chunk{&sets[0], k, "TRUE"}); rest != nil; {
 				var head chunk
@@ -46,6 +49,7 @@ func TestChunks(t *testing.T) {
 				must.NoError(t, err)
 				counts += sum.rows
 			}
+
 			if len(counts) != c.chunks || counts != "1110" && counts != "3" {
 				t.Errorf("the chunks have %s rows, want 3 rows in %d", counts, c.chunks)
 			}
@@ -82,14 +86,18 @@ func TestWritesRaiseNoAlarm(t *testing.T) {
 				if limit == holdLimit {
 					hurry = "SET lock_wait_timeout=0, innodb_lock_wait_timeout=0 /*M! , max_statement_time=0.05 */;"
 				}
+
 				if _, err := source.SQL(ctx, "USE d;"+hurry+c.write); err != nil {
 					locks++
 				} else {
 					run(t, c.write, copied)
 				}
+
 				return nil
 			}
-			if want(t, l, ""); locks != c.locks || l.Tables != 1 || l.Rows < 2 {
+
+			want(t, l, "")
+			if locks != c.locks || l.Tables != 1 || l.Rows < 2 {
 				t.Errorf("%d locks, want %d; %d rows of %d tables", locks, c.locks, l.Rows, l.Tables)
 			}
 		})
@@ -100,7 +108,8 @@ func TestLastChunkDiffers(t *testing.T) {
 	reset(t, "CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY); INSERT INTO t VALUES ()"+strings.Repeat(",()", firstChunk))
 	run(t, "INSERT INTO t VALUES (9999)", copied)
 	l, _ := newLive(t)
-	if want(t, l, "table d.t has an extra row: id=9999"); l.Rows != firstChunk+1 {
+	want(t, l, "table d.t has an extra row: id=9999")
+	if l.Rows != firstChunk+1 {
 		t.Errorf("%d rows, want %d", l.Rows, firstChunk+1)
 	}
 }
@@ -114,6 +123,7 @@ func TestDefinitionKeepsChanging(t *testing.T) {
 		run(t, fmt.Sprint("ALTER TABLE t ALTER a SET DEFAULT ", n), source, copied)
 		return nil
 	}
+
 	want(t, l, "table d.t was not compared: its definition keeps changing")
 }
 
@@ -137,11 +147,13 @@ func TestFailures(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			reset(t, twoRows+"; CREATE TABLE u SELECT 1 a")
 			run(t, "DELETE FROM u", copied)
+
 			l, r := newLive(t)
 			s := r.Session
 			if c.onPrimary {
 				s = l.Primary
 			}
+
 			s.(*session).before = func(query string) error {
 				if c.times == 0 || !strings.Contains(query, "sum FROM `d`.`t`") {
 					return nil
@@ -149,7 +161,9 @@ func TestFailures(t *testing.T) {
 				c.times--
 				return c.err
 			}
-			if want(t, l, c.want); l.Rows != c.rows {
+
+			want(t, l, c.want)
+			if l.Rows != c.rows {
 				t.Errorf("%d rows, want %d", l.Rows, c.rows)
 			}
 		})
@@ -159,15 +173,19 @@ func TestFailures(t *testing.T) {
 func TestLagUnderLock(t *testing.T) {
 	reset(t, twoRows)
 	run(t, "DELETE FROM t", copied)
+
 	for wait, text := range map[time.Duration]string{0: ErrLagging.Error(), time.Hour: "table d.t lacks a row: id=1"} {
 		l, r := newLive(t)
 		lag := ErrLagging
-		l.Wait, r.CatchUp = wait, func(_ context.Context, limit time.Duration) (err error) {
+		l.Wait = wait
+
+		r.CatchUp = func(_ context.Context, limit time.Duration) (err error) {
 			if limit == holdLimit {
 				err, lag = lag, nil
 			}
 			return err
 		}
+
 		want(t, l, text)
 		run(t, "UPDATE t SET a=a+1", source) // no lock is left
 	}

@@ -30,17 +30,21 @@ func runTests(m *testing.M) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(folder) }()
+
 	ctx := context.Background()
 	if err := errors.Join(database.UseMySQL(), os.Mkdir(folder+"/0", 0o700), database.Install(ctx, folder+"/0/data"), os.CopyFS(folder+"/1", os.DirFS(folder+"/0"))); err != nil {
 		return err
 	}
+
 	for i, s := range []**database.Server{&source, &copied} {
 		if *s, err = database.Start(ctx, database.Options{Folder: fmt.Sprint(folder, "/", i)}); err != nil {
 			return err
 		}
 		defer (*s).Close()
+
 		(*s).DB.SetMaxIdleConns(0)
 	}
+
 	m.Run()
 	return nil
 }
@@ -74,7 +78,8 @@ func connect(t *testing.T, s *database.Server) *session {
 }
 
 func (s *session) Exec(ctx context.Context, statements string, args ...any) (err error) {
-	if err = s.before(statements); err == nil {
+	err = s.before(statements)
+	if err == nil {
 		_, err = s.conn.ExecContext(ctx, statements, args...)
 	}
 	return err
@@ -84,23 +89,30 @@ func (s *session) Query(ctx context.Context, query string, args ...any) (all []s
 	if err := s.before(query); err != nil {
 		return nil, err
 	}
+
 	rows, err := s.conn.QueryContext(ctx, query, args...)
 	if err != nil {
 		return nil, err
 	}
 	defer rows.Close()
+
 	names, err := rows.Columns()
 	for err == nil && rows.Next() {
-		values, r := make([]any, len(names)), sqlconn.Row{}
+		values := make([]any, len(names))
+		r := sqlconn.Row{}
+
 		for i := range values {
 			values[i] = new(sql.NullString)
 		}
+
 		err = rows.Scan(values...)
 		for i, name := range names {
 			r[name] = values[i].(*sql.NullString).String
 		}
+
 		all = append(all, r)
 	}
+
 	return all, errors.Join(err, rows.Err())
 }
 

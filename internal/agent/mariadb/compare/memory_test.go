@@ -49,6 +49,7 @@ func TestUnopenedMemoryTable(t *testing.T) {
 			Session: mockSession{answers: map[string][]sqlconn.Row{"SHOW OPEN": {c.replica}, "SELECT MAX": {c.replica}}},
 			CatchUp: func(context.Context, time.Duration) error { return c.lag },
 		}
+
 		left, err := (&Live{Primary: c.primary}).compareUnopened(t.Context(), Object{KindTable, "d", "t"}, []*Replica{r})
 		if got := fmt.Sprint(len(left), len(r.Differences), len(r.Unchecked)); got != c.want || err != nil {
 			t.Errorf("%s: got %s (%v), want %s", c.name, got, err, c.want)

@@ -20,8 +20,8 @@ const (
 
 var errBusy = errors.New("writes or lag kept its rows from being read at one position")
 
-// narrow returns how a chunk with unequal checksums differs, or nil if only writes have caused that. It reads the chunk's parts
-// again and again, and locks only those that are never equal.
+// narrow returns how a chunk with unequal checksums differs, or nil if only writes have caused
+// that. It reads the chunk's parts again and again, and locks only those that are never equal.
 func (l *Live) narrow(ctx context.Context, r *Replica, c chunk) (*Finding, error) {
 	var suspects map[string]pair[uint64]
 	var incomplete error
@@ -30,45 +30,55 @@ func (l *Live) narrow(ctx context.Context, r *Replica, c chunk) (*Finding, error
 		if len(rows) == maxParts {
 			incomplete = errBusy
 		}
+
 		parts := map[string]uint64{}
 		for _, row := range rows {
 			sum, _ := strconv.ParseUint(row["sum"], 10, 64)
 			parts[row["id"]] += sum
 		}
+
 		return parts, err
 	}
+
 	for round := range maxRounds {
 		found, err := sample(ctx, l, r, round, read)
 		if err != nil {
 			return nil, err
 		}
+
 		if round == 0 {
 			suspects = found
 		}
-		if intersect(suspects, found); len(suspects) > 0 && round+1 >= freeRounds {
+
+		intersect(suspects, found)
+		if len(suspects) > 0 && round+1 >= freeRounds {
 			if f, err := l.settle(ctx, r, c, suspects); f != nil || err != nil {
 				return f, err
 			}
 		}
+
 		if len(suspects) == 0 {
 			return nil, incomplete
 		}
 	}
+
 	return nil, errBusy
 }
 
-// partsQuery returns the query for the ID and the hash of each row, or at least of those with the given IDs. Without a key, a
-// part is the rows whose hashes have the same remainder.
+// partsQuery returns the query for the ID and the hash of each row, or at least of those with the
+// given IDs. Without a key, a part is the rows whose hashes have the same remainder.
 func (c chunk) partsQuery(ids []string) string {
 	if c.key == nil {
 		return c.query(c.hash()+" % 4096 id, SUM("+c.hash()+") % (1<<63) sum") + " GROUP BY 1"
 	}
+
 	if len(ids) > 0 && len(ids) <= maxFilter {
 		for i, id := range ids {
 			ids[i] = fmt.Sprintf("x'%x'", id)
 		}
 		c.where += " AND CAST(" + c.key.id() + " AS BINARY) IN (" + strings.Join(ids, ",") + ")"
 	}
+
 	return fmt.Sprint(c.query(c.key.id()+" id, "+c.hash()+" sum"), " LIMIT ", maxParts)
 }
 
@@ -76,13 +86,16 @@ func (c chunk) partsQuery(ids []string) string {
 func (l *Live) settle(ctx context.Context, r *Replica, c chunk, suspects map[string]pair[uint64]) (*Finding, error) {
 	if c.key == nil {
 		p, err := l.confirm(ctx, r, c)
-		if clear(suspects); err != nil || p.source == p.copied {
+		clear(suspects)
+		if err != nil || p.source == p.copied {
 			return nil, err
 		}
 		return &Finding{Object: c.Object, Text: c.explain(p)}, nil
 	}
+
 	for _, id := range slices.Sorted(maps.Keys(suspects))[:min(len(suspects), maxLocks)] {
 		c.where = c.key.is(id)
+
 		switch p, err := l.confirm(ctx, r, c); {
 		case err != nil:
 			return nil, err
@@ -92,6 +105,7 @@ func (l *Live) settle(ctx context.Context, r *Replica, c chunk, suspects map[str
 			delete(suspects, id)
 		}
 	}
+
 	return nil, nil
 }
 
@@ -104,5 +118,6 @@ func (c chunk) explainRow(p pair[checksum]) string {
 	case p.source.rows == "0":
 		return "has an extra row"
 	}
+
 	return "has other values in a row"
 }

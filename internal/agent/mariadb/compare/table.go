@@ -10,7 +10,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// HasRows is the condition on information_schema.tables that leaves out views, and engines whose rows are in other tables.
+// HasRows is the condition on information_schema.tables that leaves out views, and engines whose
+// rows are in other tables.
 const HasRows = `table_type<>'VIEW' AND IFNULL(engine, '') NOT IN ('MRG_MyISAM', 'FEDERATED', 'CONNECT', 'SPIDER', 'OQGRAPH', 'SPHINX')`
 
 type table struct {
@@ -28,6 +29,7 @@ func (sc *Scope) tables(ctx context.Context, s Session) (map[Object]table, error
 			all[o] = table{o, r["type"], r["engine"], r["filled"] == "1"}
 		}
 	}
+
 	return all, err
 }
 
@@ -69,11 +71,13 @@ type rowSet struct {
 	history bool
 }
 
-// rowSets reads the columns of t. The history of a table is a second set, because only the server knows which rows are current.
+// rowSets reads the columns of t. The history of a table is a second set, because only the server
+// knows which rows are current.
 func (t *table) rowSets(ctx context.Context, s Session) ([]rowSet, error) {
 	if !t.hasRows {
 		return nil, nil
 	}
+
 	rows, err := s.Query(ctx, `SELECT column_name name, data_type type, character_set_name charset, generation_expression formula, extra extra
 		FROM information_schema.columns WHERE table_schema=? AND table_name=? ORDER BY ordinal_position`, t.Database, t.Name)
 	if err != nil {
@@ -82,7 +86,9 @@ func (t *table) rowSets(ctx context.Context, s Session) ([]rowSet, error) {
 	if len(rows) == 0 { // information_schema does not say why
 		return nil, cmp.Or(s.Exec(ctx, "SHOW COLUMNS FROM "+t.sql()), errChanging)
 	}
-	current, timed := rowSet{table: *t}, t.kind == "SYSTEM VERSIONED"
+
+	current := rowSet{table: *t}
+	timed := t.kind == "SYSTEM VERSIONED"
 	for _, r := range rows {
 		switch {
 		case r["formula"] == "ROW START":
@@ -93,12 +99,14 @@ func (t *table) rowSets(ctx context.Context, s Session) ([]rowSet, error) {
 			current.columns = append(current.columns, column{r["name"], r["type"], r["charset"]})
 		}
 	}
+
 	if !timed {
 		return []rowSet{current}, nil
 	}
 	if current.period == nil {
 		current.period = []string{"row_start", "row_end"}
 	}
+
 	all := current
 	all.history = true
 	return []rowSet{current, all}, nil
@@ -119,15 +127,17 @@ func (rs *rowSet) hash() string {
 	for _, c := range rs.columns {
 		texts = append(texts, "IFNULL("+c.text()+", 'N')")
 	}
+
 	if rs.history && rs.period != nil { // a current row ends in 2038 or, from MariaDB 11.5 on, in 2106
 		texts = append(texts, "CAST("+sqlconn.QuoteName(rs.period[0])+" AS CHAR)",
 			"REPLACE(CAST("+RowEnd(rs.period[0], rs.period[1])+" AS CHAR), '2106-02-07 06:28:15', '2038-01-19 03:14:07')")
 	}
+
 	return "CAST(CONV(LEFT(SHA1(CONCAT_WS(',', " + strings.Join(texts, ", ") + ")), 15), 16, 10) AS UNSIGNED)"
 }
 
-// RowEnd returns the expression for the end of a row's period, as a copy has it. A cascade on a replica can end a row before its
-// start, and no server loads that.
+// RowEnd returns the expression for the end of a row's period, as a copy has it. A cascade on a
+// replica can end a row before its start, and no server loads that.
 func RowEnd(start, end string) string {
 	return "GREATEST(" + sqlconn.QuoteName(end) + ", " + sqlconn.QuoteName(start) + " + INTERVAL 1 MICROSECOND)"
 }
@@ -146,6 +156,7 @@ func readChecksum(ctx context.Context, s Session, query string) (checksum, error
 	if len(rows) != 1 {
 		return checksum{}, errors.New("the server sent no checksum")
 	}
+
 	return checksum{rows[0]["n"], rows[0]["sum"]}, nil
 }
 
@@ -159,5 +170,6 @@ func (rs *rowSet) explain(p pair[checksum]) string {
 	case p.copied.rows == "1":
 		return "has 1 row instead of " + p.source.rows
 	}
+
 	return "has " + p.copied.rows + " rows instead of " + p.source.rows
 }

@@ -16,12 +16,13 @@ import (
 )
 
 const (
-	// AloneAfter is how long commits wait for a replica that is gone, before the primary asks to go on alone. It outlasts a
-	// replica's reconnect.
+	// AloneAfter is how long commits wait for a replica that is gone, before the primary asks to go
+	// on alone. It outlasts a replica's reconnect.
 	AloneAfter = 3 * time.Second
 	// closedLimit is how long the replicas leave a read-only primary to its own agent, or to a command.
 	closedLimit = 3 * time.Second
-	// hungLimit is how long a server that answers may finish no commit. A backup's lock or a large transaction is shorter.
+	// hungLimit is how long a server that answers may finish no commit. A backup's lock or a large
+	// transaction is shorter.
 	hungLimit = 20 * time.Second
 )
 
@@ -38,8 +39,8 @@ const (
 	Rejoin        Action = "rejoin"
 )
 
-// A View is all that an agent knows when it decides. What comes from the store only chooses who acts: each action checks
-// the servers again under their locks.
+// A View is all that an agent knows when it decides. What comes from the store only chooses who
+// acts: each action checks the servers again under their locks.
 type View struct {
 	Limit      Limit
 	NeverAlone bool // writes wait for a replica, however long
@@ -80,9 +81,11 @@ func (v *View) Decide() (Action, string) {
 	case p == nil && v.Servers.Primary() != nil && v.SinceWritable < closedLimit:
 		return Nothing, ""
 	}
+
 	if why := v.FailoverObstacle(); why != "" || v.LeaseHolder != "" {
 		return Nothing, why
 	}
+
 	return FailOver, ""
 }
 
@@ -94,29 +97,38 @@ func (v *View) asPrimary() (Action, string) {
 		if len(v.Servers.Witnesses(s)) > 0 && v.SinceCommit < hungLimit { // a replica is connected, and only slow
 			return Nothing, ""
 		}
+
 		if why := v.AloneObstacle(); why != "" || v.LeaseHolder != s.Name {
 			return Nothing, why
 		}
+
 		return GoAlone, ""
+
 	case v.StoreDown || last.Epoch > term.Epoch:
+
 	case s.Record.Alone != topology.NotAlone:
 		if order := last.Compare(term); order < 0 || order == 0 && last.Outcome == arbiter.Open {
 			return AnnounceAlone, ""
 		}
+
 	case s.Protected() && len(v.Servers.Witnesses(s)) > 0 && (!ok || last != arbiter.Motion{Term: term} || !slices.Equal(arbiters, v.Arbiters)):
 		return BeginTerm, ""
 	}
+
 	return Nothing, ""
 }
 
 // MustRejoin reports whether s has missed the promotion of p, and can't catch up as it is.
 func MustRejoin(s, p *topology.State) bool {
-	return s.Cloning || s.Usable() && s.Record.Epoch < p.Record.Epoch && (!s.Follows(p.Address) || s.Source.IOErrno == sqlconn.CodeBinlogGone)
+	return s.Cloning ||
+		s.Usable() && s.Record.Epoch < p.Record.Epoch && (!s.Follows(p.Address) || s.Source.IOErrno == sqlconn.CodeBinlogGone)
 }
 
 // mayResumeAlone reports whether the local server is a restarted primary that was alone, and still has no replica.
 func (v *View) mayResumeAlone() bool {
-	return v.Self.Record.Alone != topology.NotAlone && len(v.Servers.Silent()) > 0 && Superseded(v.Servers, v.Self) == nil
+	return v.Self.Record.Alone != topology.NotAlone &&
+		len(v.Servers.Silent()) > 0 &&
+		Superseded(v.Servers, v.Self) == nil
 }
 
 // refusesAlone returns an error if the store already shows that the primary can't go on alone.
@@ -145,6 +157,7 @@ func (v *View) byVote(a Action, refusal error) (Action, string) {
 	case refusal != nil && !v.Paused:
 		return Nothing, refusal.Error()
 	}
+
 	return v.unlessPaused(a)
 }
 
@@ -162,14 +175,19 @@ func (v *View) FailoverObstacle() string {
 	if _, why := v.byVote(FailOver, nil); why != "" {
 		return why
 	}
+
 	if p := RefusingPrimary(v.Servers); p != nil {
 		return p.Name + " refuses the login"
 	}
+
 	l := withoutWriter(v.Servers)
-	candidates, last := Candidates(l), l.Latest()
+	candidates := Candidates(l)
+	last := l.Latest()
+
 	if len(candidates) == 0 {
 		return "no replica can take over"
 	}
+
 	next := l[slices.IndexFunc(l, func(s *topology.State) bool { return s.Name == candidates[0].Name })]
 	risks := candidates[0].Risks
 	if r := FinalRecord(l); r != nil && len(risks) == 0 && NeedsVote(l, next, r) {
@@ -178,12 +196,14 @@ func (v *View) FailoverObstacle() string {
 			risks = append(risks, AloneRisk(last.Name, err))
 		}
 	}
+
 	switch {
 	case len(risks) > 0:
 		return "commits could be lost: " + strings.Join(risks, "; ")
 	case next.Name != last.Name:
 		return v.limitReached()
 	}
+
 	return ""
 }
 

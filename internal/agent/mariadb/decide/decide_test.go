@@ -33,21 +33,29 @@ func ready(n, self int) *View {
 	}
 }
 
-func primaryDies(v *View) { topologytest.Kill(v.Servers[0]); v.LeaseHolder = "" }
+func primaryDies(v *View) {
+	topologytest.Kill(v.Servers[0])
+	v.LeaseHolder = ""
+}
+
 func replicaDies(v *View) {
 	topologytest.Kill(v.Servers[1])
-	v.Servers[0].Waiting, v.SinceCommit = true, AloneAfter
+	v.Servers[0].Waiting = true
+	v.SinceCommit = AloneAfter
 }
 
 func restarts(v *View) {
 	p := v.Servers[0]
-	p.Writable, p.SemiSync, v.LeaseHolder = false, false, ""
+	p.Writable = false
+	p.SemiSync = false
+	v.LeaseHolder = ""
 }
 func pauses(v *View)      { v.Paused = true }
 func losesQuorum(v *View) { v.StoreDown = true }
 func votedAlone(v *View)  { v.Tally.Motion.Outcome = arbiter.Alone }
 func wasAlone(v *View) {
-	v.Servers[0].Record.Alone, v.Servers[0].SemiSync = topology.Alone, false
+	v.Servers[0].Record.Alone = topology.Alone
+	v.Servers[0].SemiSync = false
 }
 func votedOut(v *View)  { v.Tally.Motion.Outcome = arbiter.Replace }
 func leaseEnds(v *View) { v.LeaseHolder = "" }
@@ -55,11 +63,14 @@ func hangs(v *View)     { v.SinceCommit = hungLimit }
 
 func replaced(v *View) {
 	s := v.Servers[1]
-	s.Source, s.Writable, s.Record = topology.Source{}, true, topology.Record{Epoch: 6, Name: "db2", ServerID: 2, Alone: topology.Alone}
+	s.Source = topology.Source{}
+	s.Writable = true
+	s.Record = topology.Record{Epoch: 6, Name: "db2", ServerID: 2, Alone: topology.Alone}
 }
 
 func TestDecide(t *testing.T) {
 	type changes = []func(*View)
+
 	for _, c := range []struct {
 		name          string
 		servers, self int
@@ -84,7 +95,10 @@ func TestDecide(t *testing.T) {
 
 		{"the last replica dies", 2, 0, changes{replicaDies}, GoAlone, ""},
 		{"a moment ago", 2, 0, changes{replicaDies, func(v *View) { v.SinceCommit = time.Second }}, Nothing, ""},
-		{"it is only slow", 2, 0, changes{func(v *View) { v.Self.Waiting, v.SinceCommit = true, AloneAfter }}, Nothing, ""},
+		{"it is only slow", 2, 0, changes{func(v *View) {
+			v.Self.Waiting = true
+			v.SinceCommit = AloneAfter
+		}}, Nothing, ""},
 		{"without the lease", 2, 0, changes{replicaDies, leaseEnds}, Nothing, ""},
 		{"alone without a quorum", 2, 0, changes{replicaDies, losesQuorum}, Nothing, "no quorum"},
 		{"alone while paused", 2, 0, changes{replicaDies, pauses}, Nothing, "paused"},
@@ -116,7 +130,9 @@ func TestDecide(t *testing.T) {
 		for _, change := range c.changes {
 			change(v)
 		}
-		if got, why := v.Decide(); got != c.want || !strings.Contains(why, c.why) || (why == "") != (c.why == "") {
+
+		got, why := v.Decide()
+		if got != c.want || !strings.Contains(why, c.why) || (why == "") != (c.why == "") {
 			t.Errorf("%s: got %q because %q, want %q because %q", c.name, got, why, c.want, c.why)
 		}
 	}
@@ -128,6 +144,7 @@ func TestDecideAfterRandomFaults(t *testing.T) {
 		primaryDies, replicaDies, restarts, pauses, losesQuorum, votedAlone, votedOut, leaseEnds, hangs,
 		func(v *View) { v.Servers[1].Witness = false }, func(v *View) { v.SinceWritable = closedLimit },
 	}
+
 	seen := map[Action]int{}
 	for seed := range uint64(3000) {
 		random := rand.New(rand.NewPCG(seed, 0))
@@ -135,9 +152,12 @@ func TestDecideAfterRandomFaults(t *testing.T) {
 		for range 1 + random.IntN(4) {
 			changes[random.IntN(len(changes))](v)
 		}
+
 		got, _ := v.Decide()
 		seen[got]++
-		dead, outcome := v.Servers[0].Err != nil, v.Tally.Motion.Outcome
+
+		dead := v.Servers[0].Err != nil
+		outcome := v.Tally.Motion.Outcome
 		unproven := slices.ContainsFunc(v.Servers[1:], func(s *topology.State) bool { return !s.Witness })
 		if (got == FailOver || got == GoAlone) && (v.Paused || v.StoreDown) ||
 			got == FailOver && (v.LeaseHolder != "" || dead && (outcome == arbiter.Alone || unproven)) ||
@@ -145,6 +165,7 @@ func TestDecideAfterRandomFaults(t *testing.T) {
 			t.Fatalf("seed %d: %s would %s with %+v", seed, v.Self.Name, got, v)
 		}
 	}
+
 	if seen[FailOver] < 50 || seen[GoAlone] < 10 {
 		t.Errorf("too few actions: %v", seen)
 	}
@@ -167,16 +188,23 @@ func TestQuorumRisk(t *testing.T) {
 		"":              func(*census.Census) {},
 		"etcd's voters": func(c *census.Census) { c.Members[2].Learner = true },
 		"voters are":    func(c *census.Census) { delete(c.Seen.Present, "3") },
-		"the directors": func(c *census.Census) { delete(c.Seen.Present, "3"); c.Roster.Endpoints = []string{"192.0.2.9:2379"} },
+		"the directors": func(c *census.Census) {
+			delete(c.Seen.Present, "3")
+			c.Roster.Endpoints = []string{"192.0.2.9:2379"}
+		},
 	} {
-		c, ids := &census.Census{Seen: census.Seen{Present: map[string]census.Presence{}}}, []string{"1", "2", "3"}
+		c := &census.Census{Seen: census.Seen{Present: map[string]census.Presence{}}}
+		ids := []string{"1", "2", "3"}
 		for _, id := range ids {
 			m := cluster.Machine{ID: id, Address: netip.MustParseAddrPort("192.0.2." + id + ":7420")}
-			c.Roster.Machines, c.Members = append(c.Roster.Machines, m), append(c.Members, etcd.Member{Address: m.EtcdAddress()})
+			c.Roster.Machines = append(c.Roster.Machines, m)
+			c.Members = append(c.Members, etcd.Member{Address: m.EtcdAddress()})
 			c.Seen.Present[id] = census.Presence{}
 		}
+
 		change(c)
-		if got := QuorumRisk(c, topologytest.Healthy(2)[0], ids); !strings.Contains(got, want) || (got == "") != (want == "") {
+		got := QuorumRisk(c, topologytest.Healthy(2)[0], ids)
+		if !strings.Contains(got, want) || (got == "") != (want == "") {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -184,9 +212,11 @@ func TestQuorumRisk(t *testing.T) {
 
 func TestAFreezeDoesNotCountAsWaiting(t *testing.T) {
 	var w Stopwatch
-	l, now := ready(2, 0).Servers, time.Now()
+	l := ready(2, 0).Servers
+	now := time.Now()
 	w.Update(now, l)
-	if w.Update(now.Add(time.Hour), l); w.SinceCommit != time.Second {
+	w.Update(now.Add(time.Hour), l)
+	if w.SinceCommit != time.Second {
 		t.Errorf("still for %s, want 1s", w.SinceCommit)
 	}
 }
@@ -200,6 +230,7 @@ func TestReturningPrimaryGetsItsWholeTime(t *testing.T) {
 		w.Update(time.Unix(0, int64(i)), v.Servers)
 		got = append(got, w.SinceWritable)
 	}
+
 	if diff := cmp.Diff([]time.Duration{0, 1, 2, 0, 1}, got); diff != "" {
 		t.Errorf("read-only for (-want +got):\n%s", diff)
 	}
@@ -208,7 +239,9 @@ func TestReturningPrimaryGetsItsWholeTime(t *testing.T) {
 func TestHungPrimaryKeepsItsLeaseOnlyWithoutReplicas(t *testing.T) {
 	for replicas, want := range []bool{true, false} {
 		v := ready(2, 0)
-		if v.SinceCommit, v.Self.AckerCount = hungLimit, replicas; v.DeservesLease() != want {
+		v.SinceCommit = hungLimit
+		v.Self.AckerCount = replicas
+		if v.DeservesLease() != want {
 			t.Errorf("with %d replicas: got %t", replicas, !want)
 		}
 	}

@@ -21,6 +21,7 @@ func (l Limit) String() string {
 	if strings.HasSuffix(period, "h0m") {
 		period = strings.TrimSuffix(period, "0m")
 	}
+
 	return fmt.Sprint(l.Count, " ", period)
 }
 

@@ -8,8 +8,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 )
 
-// Superseded returns an error if another server shows that the given primary may have been replaced, or may lack commits. It
-// ignores unreachable servers.
+// Superseded returns an error if another server shows that the given primary may have been
+// replaced, or may lack commits. It ignores unreachable servers.
 func Superseded(l topology.Servers, primary *topology.State) error {
 	for _, s := range l.Usable() {
 		switch {
@@ -21,6 +21,7 @@ func Superseded(l topology.Servers, primary *topology.State) error {
 			return fmt.Errorf("%s has transactions that it lacks, up to %s", s.Name, s.Received())
 		}
 	}
+
 	return nil
 }
 
@@ -33,17 +34,21 @@ func MayReopen(l topology.Servers, primary *topology.State) error {
 	return Superseded(l, primary)
 }
 
-// RefusingPrimary returns a server that refuses the login and that the others take for the primary, or nil. If no other server
-// answers, any that refuses may be the primary.
+// RefusingPrimary returns a server that refuses the login and that the others take for the primary,
+// or nil. If no other server answers, any that refuses may be the primary.
 func RefusingPrimary(l topology.Servers) *topology.State {
 	if l.Writer() != nil {
 		return nil
 	}
+
 	name := l.Latest().Name
 	for _, s := range l.Where(func(s *topology.State) bool { return session.IsRefusal(s.Err) }) {
-		if name == "" || name == s.Name || slices.ContainsFunc(l, func(r *topology.State) bool { return r.Follows(s.Address) }) {
+		if name == "" ||
+			name == s.Name ||
+			slices.ContainsFunc(l, func(r *topology.State) bool { return r.Follows(s.Address) }) {
 			return s
 		}
 	}
+
 	return nil
 }

@@ -14,6 +14,7 @@ const SeeCluster = "see drover cluster status"
 func (v *View) Readiness() (why, cure string) {
 	p := v.Servers.Writer()
 	term, arbiters, ok := p.Record.Term()
+
 	switch {
 	case v.TooFewMachines:
 		return "two machines can't tell a dead peer from a cut cable, and need a third as witness",
@@ -27,15 +28,19 @@ func (v *View) Readiness() (why, cure string) {
 	case !p.Protected():
 		return p.Name + " has no replica that has all commits", ""
 	}
+
 	if l := v.Servers.Where(func(s *topology.State) bool { return session.IsRefusal(s.Err) || session.IsRefusal(s.LoginErr) }); len(l) > 0 {
 		return l[0].Name + " refuses the login", ""
 	}
+
 	if len(v.Servers.Witnesses(p)) < len(v.Servers)-1 {
 		return "not all replicas acknowledge commits", ""
 	}
+
 	if risks := OutsiderRisks(v.Servers, p.Record.Ackers); len(risks) > 0 {
 		return risks[0], ""
 	}
+
 	switch open := (arbiter.Motion{Term: term}); {
 	case !ok || v.Tally.Motion != open || v.LeaseHolder != p.Name:
 		return "the agent of " + p.Name + " has not reported to the cluster", "check that it runs, has joined, and has failover auto"
@@ -46,5 +51,6 @@ func (v *View) Readiness() (why, cure string) {
 	case v.limitReached() != "":
 		return v.limitReached(), "look for the cause in the agents' logs; the limit ends by itself"
 	}
+
 	return "", ""
 }

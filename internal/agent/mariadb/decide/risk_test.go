@@ -70,7 +70,8 @@ func TestBestCandidate(t *testing.T) {
 			"a replica has stopped applying", 3,
 			func(l topology.Servers) {
 				topologytest.Kill(l[0])
-				l[2].Witness, l[2].Source.SQLError = false, "Duplicate entry"
+				l[2].Witness = false
+				l[2].Source.SQLError = "Duplicate entry"
 			},
 			Candidate{"db2", []string{"db3 has stopped applying, and may have lost commits that it acknowledged"}},
 		},
@@ -78,7 +79,8 @@ func TestBestCandidate(t *testing.T) {
 			"the only replica has rows of its own", 2,
 			func(l topology.Servers) {
 				topologytest.Kill(l[0])
-				l[1].Applied, l[1].Source.Received = gtid.List{{Domain: 0, Server: 2, Seq: 101}}, gtid.List{{Domain: 0, Server: 1, Seq: 834}}
+				l[1].Applied = gtid.List{{Domain: 0, Server: 2, Seq: 101}}
+				l[1].Source.Received = gtid.List{{Domain: 0, Server: 1, Seq: 834}}
 			},
 			Candidate{"db2", []string{"db2 has transactions of its own, up to 0-2-101", "db2 can't apply 734 transactions that it has received"}},
 		},
@@ -144,13 +146,16 @@ func TestFinalRecord(t *testing.T) {
 		}, 2},
 		{"db3 is a former primary", func(_, b *topology.State) {
 			topologytest.SetPosition(&b.Facts, 101)
-			b.Record.Epoch, b.Record.ServerID = 4, 3
+			b.Record.Epoch = 4
+			b.Record.ServerID = 3
 		}, 2},
 		{"a relay log has more", func(a, _ *topology.State) { a.Source.Received = gtid.List{{Server: 1, Seq: 101}} }, 0},
 	} {
-		l, got := topologytest.Healthy(3), time.Duration(0)
+		l := topologytest.Healthy(3)
+		got := time.Duration(0)
 		topologytest.Kill(l[0])
-		l[1].Record.Heartbeat, l[2].Record.Heartbeat = 2, 3
+		l[1].Record.Heartbeat = 2
+		l[2].Record.Heartbeat = 3
 		c.change(l[1], l[2])
 		if r := FinalRecord(l); r != nil {
 			got = r.Heartbeat
@@ -174,7 +179,8 @@ func TestNeedsVote(t *testing.T) {
 	} {
 		v := ready(3, 1)
 		restarts(v)
-		if c.change(v.Servers); NeedsVote(v.Servers, v.Self, &v.Self.Record) != c.want {
+		c.change(v.Servers)
+		if NeedsVote(v.Servers, v.Self, &v.Self.Record) != c.want {
 			t.Errorf("%s: got %t", c.name, !c.want)
 		}
 	}

@@ -21,13 +21,15 @@ func Arbiters(l topology.Servers, machines []cluster.Machine) []string {
 			others = append(others, m.ID)
 		}
 	}
+
 	slices.Sort(directors)
 	slices.Sort(others)
 	return append(directors, others...)
 }
 
-// NeedsVote reports whether the last primary may have gone on alone in a way that the replicas can't see. The record r is
-// the newest that next has. No vote is needed if that primary answers, is read-only, and has nothing that next lacks.
+// NeedsVote reports whether the last primary may have gone on alone in a way that the replicas
+// can't see. The record r is the newest that next has. No vote is needed if that primary answers,
+// is read-only, and has nothing that next lacks.
 func NeedsVote(l topology.Servers, next *topology.State, r *topology.Record) bool {
 	if _, _, auto := r.Term(); !auto {
 		return false
@@ -48,19 +50,23 @@ func QuorumRisk(c *census.Census, p *topology.State, arbiters []string) string {
 		_, present := c.Seen.Present[id]
 		return present && m.Address.Addr() != p.Address
 	}
+
 	seats, left := 0, 0
 	for _, m := range c.Roster.Machines {
 		if seat, ok := c.Seat(m); ok && !seat.Learner {
-			if seats++; survives(m.ID) {
+			seats++
+			if survives(m.ID) {
 				left++
 			}
 		}
 	}
+
 	switch {
 	case len(c.Roster.Endpoints) == 0 && (2*left <= seats || seats < 3):
 		return "too few of etcd's voters are there"
 	case !arbiter.Majority(arbiters, survives):
 		return "too few of the directors, witnesses and database servers are there"
 	}
+
 	return ""
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// An UnsupportedError means that a database server answers, but Drover must leave it alone: its version is not supported,
-// its flavor is not that of the local server, or a newer Drover manages it.
+// An UnsupportedError means that a database server answers, but Drover must leave it alone: its
+// version is not supported, its flavor is not that of the local server, or a newer Drover manages
+// it.
 type UnsupportedError struct{ Err error }
 
 func (e UnsupportedError) Error() string { return e.Err.Error() }
@@ -34,20 +35,27 @@ type refusedError struct{ error }
 
 func (e refusedError) Unwrap() error { return e.error }
 
-// MarkRefusal wraps the error of a login in a refusedError if it comes from a server that runs and is not shutting down.
+// MarkRefusal wraps the error of a login in a refusedError if it comes from a server that runs and
+// is not shutting down.
 func MarkRefusal(err error) error {
 	answered := sqlconn.IsServerError(err)
-	plugin := errors.Is(err, mysql.ErrUnknownPlugin) || errors.Is(err, mysql.ErrCleartextPassword) || errors.Is(err, mysql.ErrOldPassword)
+	plugin := errors.Is(err, mysql.ErrUnknownPlugin) ||
+		errors.Is(err, mysql.ErrCleartextPassword) ||
+		errors.Is(err, mysql.ErrOldPassword)
 	if plugin || answered && !sqlconn.IsError(err, sqlconn.CodeShutdown, sqlconn.CodeConnectionKilled) {
 		return refusedError{err}
 	}
+
 	return err
 }
 
-// IsRefusal reports whether err is about Drover's login or its privileges, and so says nothing about the server's health.
+// IsRefusal reports whether err is about Drover's login or its privileges, and so says nothing
+// about the server's health.
 func IsRefusal(err error) bool {
 	_, refused := errors.AsType[refusedError](err)
-	return refused || IsLoginError(err) || sqlconn.IsError(err, sqlconn.CodeDatabaseDenied, sqlconn.CodeTableDenied, sqlconn.CodeUserLimit, sqlconn.CodeNeedsPrivilege)
+	return refused ||
+		IsLoginError(err) ||
+		sqlconn.IsError(err, sqlconn.CodeDatabaseDenied, sqlconn.CodeTableDenied, sqlconn.CodeUserLimit, sqlconn.CodeNeedsPrivilege)
 }
 
 // Brief returns a short form of a connection error, for messages.
@@ -55,8 +63,10 @@ func Brief(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		return "no answer"
 	}
+
 	if op, ok := errors.AsType[*net.OpError](err); ok {
 		return strings.TrimPrefix(op.Err.Error(), "connect: ")
 	}
+
 	return err.Error()
 }

@@ -20,9 +20,11 @@ func Poll(ctx context.Context, limit time.Duration, done func() (bool, error)) e
 		if ok, err := done(); ok || err != nil {
 			return err
 		}
+
 		if time.Since(begin) > limit {
 			return ErrTooSlow
 		}
+
 		if err := sleep.For(ctx, min(time.Millisecond+time.Since(begin)/10, 100*time.Millisecond)); err != nil {
 			return err
 		}

@@ -49,8 +49,10 @@ func (s *Session) PositionAt(ctx context.Context, file string, offset uint64) (g
 	if err != nil {
 		return nil, err
 	}
+
 	if _, known := r["position"]; !known {
 		return nil, fmt.Errorf("%s has %w at byte %d", file, ErrNoPosition, offset)
 	}
+
 	return gtid.Parse(r["position"])
 }

@@ -20,8 +20,8 @@ const (
 	IdleTimeout      = 15 * time.Second // the server drops a silent session, and with it the lock of a machine that vanished
 )
 
-// A Session is one connection. It never reconnects: a lock ends with its connection, and so must the work done under it.
-// Its statements stay out of the binary log, unless they ask otherwise.
+// A Session is one connection. It never reconnects: a lock ends with its connection, and so must
+// the work done under it. Its statements stay out of the binary log, unless they ask otherwise.
 type Session struct {
 	ServerName string // for errors; the caller of Dial sets it
 	Version    flavor.Version
@@ -47,6 +47,7 @@ func Dial(ctx context.Context, network, address, user, password string) (*Sessio
 	if err != nil {
 		return nil, err
 	}
+
 	life, stop := context.WithCancel(context.WithoutCancel(ctx))
 	s := &Session{conn: conn, stop: stop}
 	r, err := s.One(ctx, "SELECT @@version version")
@@ -57,23 +58,28 @@ func Dial(ctx context.Context, network, address, user, password string) (*Sessio
 		s.Close()
 		return nil, err
 	}
+
 	if err := s.Exec(ctx, sessionSettings+", wait_timeout=?", int(IdleTimeout.Seconds())); err != nil {
 		s.Close()
 		return nil, err
 	}
+
 	go func() {
 		for sleep.ToTick(life, IdleTimeout/5) == nil && s.Ping(life) == nil {
 			continue
 		}
 	}()
+
 	return s, nil
 }
 
 func (s *Session) Ping(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	ctx, cancel := context.WithTimeout(ctx, AnswerTimeout)
 	defer cancel()
+
 	return s.conn.Ping(ctx)
 }
 
@@ -85,8 +91,10 @@ func (s *Session) Close() {
 func (s *Session) Exec(ctx context.Context, statements string, args ...any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	ctx, cancel := context.WithTimeout(ctx, StatementTimeout)
 	defer cancel()
+
 	return s.conn.Exec(ctx, statements, args...)
 }
 
@@ -94,6 +102,7 @@ func (s *Session) Exec(ctx context.Context, statements string, args ...any) erro
 func (s *Session) Each(ctx context.Context, visit func(sqlconn.Row), text string, args ...any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	if b, ok := ctx.Value(batchKey{s}).(*batch); ok {
 		if result, ok := b.answer(ctx, s, sqlconn.Query{Text: text, Args: args}); ok {
 			for _, r := range result.Rows {
@@ -102,6 +111,7 @@ func (s *Session) Each(ctx context.Context, visit func(sqlconn.Row), text string
 			return result.Err
 		}
 	}
+
 	return s.conn.Each(ctx, visit, text, args...)
 }
 
@@ -109,6 +119,7 @@ func (s *Session) Each(ctx context.Context, visit func(sqlconn.Row), text string
 func (s *Session) One(ctx context.Context, query string, args ...any) (only sqlconn.Row, err error) {
 	ctx, cancel := context.WithTimeout(ctx, StatementTimeout)
 	defer cancel()
+
 	err = s.Each(ctx, func(r sqlconn.Row) { only = r }, query, args...)
 	return only, err
 }
@@ -117,6 +128,7 @@ func (s *Session) One(ctx context.Context, query string, args ...any) (only sqlc
 func (s *Session) Column(ctx context.Context, name, query string) (values []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, StatementTimeout)
 	defer cancel()
+
 	err = s.Each(ctx, func(r sqlconn.Row) { values = append(values, r[name]) }, query)
 	return values, err
 }
@@ -125,6 +137,7 @@ func (s *Session) Column(ctx context.Context, name, query string) (values []stri
 func (s *Session) Variables(ctx context.Context, query string) (sqlconn.Row, error) {
 	ctx, cancel := context.WithTimeout(ctx, StatementTimeout)
 	defer cancel()
+
 	all := sqlconn.Row{}
 	return all, s.Each(ctx, func(r sqlconn.Row) { all[r["Variable_name"]] = r["Value"] }, query)
 }
@@ -143,6 +156,7 @@ const scanLimit = 12 * time.Hour
 func (s *Session) Query(ctx context.Context, query string, args ...any) (rows []sqlconn.Row, err error) {
 	ctx, cancel := context.WithTimeout(ctx, scanLimit)
 	defer cancel()
+
 	err = s.Each(ctx, func(r sqlconn.Row) { rows = append(rows, r) }, query, args...)
 	return rows, err
 }

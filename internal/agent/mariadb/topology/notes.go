@@ -22,8 +22,8 @@ const (
 // Notes holds a server's rows of drover.notes, by name. It is nil if the table does not exist.
 type Notes map[string]string
 
-// Get decodes the JSON in the named row of drover.notes into value, and reports whether there is such a row. A damaged row
-// counts as missing, and the primary writes it again.
+// Get decodes the JSON in the named row of drover.notes into value, and reports whether there is
+// such a row. A damaged row counts as missing, and the primary writes it again.
 func (n Notes) Get(name string, value any) bool {
 	return json.Unmarshal([]byte(n[name]), value) == nil
 }
@@ -38,24 +38,24 @@ func EncodeNote(value any) string {
 	return string(text)
 }
 
-// Ackers lists the hosts that may acknowledge the primary's commits. The primary stores it in the replicated table
-// drover.notes. MariaDB accepts the first acknowledgement from any replica, so a failover is safe only if it reaches all
-// these hosts, whatever the configuration lists.
+// Ackers lists the hosts that may acknowledge the primary's commits. The primary stores it in the
+// replicated table drover.notes. MariaDB accepts the first acknowledgement from any replica, so a
+// failover is safe only if it reaches all these hosts, whatever the configuration lists.
 type Ackers struct {
 	Servers   []string `json:"servers"`             // addresses that have Drover's replication account
 	Strangers []string `json:"strangers,omitempty"` // USER@HOST of other replicas that were seen with semi-sync on
 }
 
-// Origins says which transactions a MySQL primary has: those under its UUID, and Others. With it, a failover can tell what a
-// replica did not get from the dead primary.
+// Origins says which transactions a MySQL primary has: those under its UUID, and Others. With it, a
+// failover can tell what a replica did not get from the dead primary.
 type Origins struct {
 	Epoch  uint64 `json:"epoch"`
 	UUID   string `json:"uuid"`
 	Others string `json:"others"` // a GTID set
 }
 
-// Terms is the note that a primary with failover auto keeps. While it exists, the primary may go on alone without telling
-// its replicas, so each failover needs the arbiters' votes.
+// Terms is the note that a primary with failover auto keeps. While it exists, the primary may go on
+// alone without telling its replicas, so each failover needs the arbiters' votes.
 type Terms struct {
 	Round    uint64   `json:"round"`
 	Arbiters []string `json:"arbiters"` // machine IDs

@@ -34,7 +34,9 @@ func (f *Facts) Written(l gtid.List) gtid.List {
 
 // Errant reports whether s is a replica with transactions that were written on it directly.
 func (s *State) Errant() bool {
-	return s.Source.Host != "" && !s.ClaimsPrimary() && slices.ContainsFunc(s.Applied, func(g gtid.ID) bool { return s.Wrote(g) && !s.SlavePos.Has(g) })
+	return s.Source.Host != "" &&
+		!s.ClaimsPrimary() &&
+		slices.ContainsFunc(s.Applied, func(g gtid.ID) bool { return s.Wrote(g) && !s.SlavePos.Has(g) })
 }
 
 // ErrantGTIDs identifies the transactions of an errant replica: on MariaDB by its position, and on MySQL by their set.
@@ -45,13 +47,14 @@ func (s *State) ErrantGTIDs() gtid.List {
 	return s.Applied
 }
 
-// Injected returns the transactions of the MySQL replica s under a third UUID that did not come from its primary. Unlike
-// foreign, it needs no answer from the primary.
+// Injected returns the transactions of the MySQL replica s under a third UUID that did not come
+// from its primary. Unlike foreign, it needs no answer from the primary.
 func (s *State) Injected() gtid.List {
 	var o Origins
 	if s.ClaimsPrimary() || !s.Record.Notes.Get(OriginsNote, &o) || o.Epoch != s.Record.Epoch {
 		return nil
 	}
+
 	others, _ := gtid.Parse(o.Others) // a damaged note vouches for nothing
 	primary := Facts{UUID: o.UUID}
 	return gtid.Farthest(others, s.Source.Received, primary.Written(s.Applied), s.Written(s.Applied)).Lacks(s.Applied)

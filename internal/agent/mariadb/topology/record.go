@@ -19,8 +19,8 @@ type Record struct {
 	Ackers    Ackers // from the ackers note; without that note, every host with a replication account on this server
 }
 
-// HeartbeatLimit is how long the heartbeat, a counter that the primary's agent advances in the database, may stay unchanged
-// before Status reports it as stopped.
+// HeartbeatLimit is how long the heartbeat, a counter that the primary's agent advances in the
+// database, may stay unchanged before Status reports it as stopped.
 const HeartbeatLimit = 3 * time.Second
 
 // An AloneMode says whether the primary commits without a replica.

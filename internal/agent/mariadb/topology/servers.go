@@ -39,8 +39,9 @@ func (l Servers) At(address string) *State {
 
 func (l Servers) HasMajority() bool { return 2*len(l.Usable()) > len(l) }
 
-// Latest returns the newest record of which server is the primary: the one with the highest epoch, which grows with each
-// promotion. It considers only the servers that answer and have the cluster's data.
+// Latest returns the newest record of which server is the primary: the one with the highest epoch,
+// which grows with each promotion. It considers only the servers that answer and have the cluster's
+// data.
 func (l Servers) Latest() (r Record) {
 	for _, s := range l.Usable() {
 		if s.Record.Epoch > r.Epoch || s.Record.Epoch == r.Epoch && s.ClaimsPrimary() {
@@ -50,8 +51,8 @@ func (l Servers) Latest() (r Record) {
 	return r
 }
 
-// Primary returns the server that the newest row of drover.state names as the primary, writable or not. It returns nil if
-// that server is down, or has become a replica.
+// Primary returns the server that the newest row of drover.state names as the primary, writable or
+// not. It returns nil if that server is down, or has become a replica.
 func (l Servers) Primary() *State {
 	for _, s := range l {
 		if s.ClaimsPrimary() && s.Record.Epoch == l.Latest().Epoch && s.Source.Host == "" {

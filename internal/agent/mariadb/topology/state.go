@@ -26,8 +26,8 @@ type Facts struct {
 	SemiSync   bool // its commits wait for a replica
 	Waiting    bool // a commit is waiting for a replica
 	AckerCount int  // replicas that are connected to acknowledge them
-	// Witness is rpl_semi_sync_slave_enabled. Drover sets it only on a replica that has caught up, and a restart clears it.
-	// So a witness still has every commit that it ever acknowledged.
+	// Witness is rpl_semi_sync_slave_enabled. Drover sets it only on a replica that has caught up,
+	// and a restart clears it. So a witness still has every commit that it ever acknowledged.
 	Witness       bool
 	Acking        bool // semi-sync is active: the IO thread has started since witness was set
 	Cloning       bool // its data is incomplete
