@@ -110,7 +110,8 @@ func sections(page string) map[string]string {
 	seen := map[string]int{}
 	for i, m := range heading.FindAllStringSubmatch(page, -1) {
 		name := strings.Map(anchorRune, link.ReplaceAllString(m[1], ""))
-		if seen[name]++; seen[name] > 1 {
+		seen[name]++
+		if seen[name] > 1 {
 			name = fmt.Sprint(name, "-", seen[name]-1)
 		}
 		found[name] = texts[i]

@@ -139,7 +139,8 @@ func (s *Session) Certificate() *x509.Certificate {
 
 // RenewalDue reports whether this machine's certificate is 10 days old, is from the future, or has another address or CA.
 func (s *Session) RenewalDue() bool {
-	c, now := s.Certificate(), time.Now()
+	c := s.Certificate()
+	now := time.Now()
 	return now.After(c.NotAfter.Add(renewAfter-Lifetime)) || now.Before(c.NotBefore) || c.VerifyHostname(s.Self().Address.Addr().String()) != nil ||
 		c.CheckSignatureFrom(s.authority()) != nil
 }

@@ -55,7 +55,8 @@ func (s *Session) changeRoster(ctx context.Context, change func(*Roster) error) 
 			conditions[documentPrefix+f.name] = f.version
 		}
 	}
-	if err = s.commit(ctx, v, conditions); errors.Is(err, store.ErrUnavailable) {
+	err = s.commit(ctx, v, conditions)
+	if errors.Is(err, store.ErrUnavailable) {
 		return unconfirmedError{err, v.Raw}
 	}
 	return err
@@ -106,14 +107,16 @@ func (s *Session) vouch(r *Roster) error {
 	if err != nil {
 		return err
 	}
-	vouched, directors := map[string]string{}, r.directors()
+	vouched := map[string]string{}
+	directors := r.directors()
 	maps.Copy(vouched, r.Vouched)
 	for _, name := range names[1:] {
 		v, err := s.stored(name)
 		if err != nil {
 			return err
 		}
-		if delete(vouched, name); directors[v.By] == nil {
+		delete(vouched, name)
+		if directors[v.By] == nil {
 			vouched[name] = v.Hash
 		}
 	}

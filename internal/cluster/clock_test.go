@@ -48,7 +48,8 @@ func TestJoinWithWrongClocks(t *testing.T) {
 		{"both are behind", -8 * time.Hour, -8 * time.Hour, ""},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			d1, candidate := foundOnTime(t), cluster.NewCandidate()
+			d1 := foundOnTime(t)
+			candidate := cluster.NewCandidate()
 			var token cluster.Token
 			onMember(t, d1, 0, func(t *testing.T, s *cluster.Session) { token = invite(t, s, time.Hour) })
 			join := func(joiner, director time.Duration) (err error) {
@@ -75,7 +76,8 @@ func TestJoinWithWrongClocks(t *testing.T) {
 // A machine with a wrong clock judges a certificate that was issued just now.
 func TestCertificateWithWrongClocks(t *testing.T) {
 	type verdict struct{ Peer, Identify, Agent, Installs, RenewalDue bool }
-	folder, usual := foundOnTime(t), verdict{Peer: true, Identify: true, Agent: true, Installs: true}
+	folder := foundOnTime(t)
+	usual := verdict{Peer: true, Identify: true, Agent: true, Installs: true}
 	for _, row := range []struct {
 		name string
 		skew time.Duration

@@ -67,7 +67,8 @@ func (c *Credentials) ClientTLS(peer trust.Role, address netip.Addr) (*tls.Confi
 	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return own, nil }
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		there := slices.DeleteFunc(s.Roster().Machines, func(m Machine) bool { return m.Address.Addr() != address })
-		if m, _ := s.Identify(state); len(there) > 0 && !slices.ContainsFunc(there, func(o Machine) bool { return o.ID == m.ID }) {
+		m, _ := s.Identify(state)
+		if len(there) > 0 && !slices.ContainsFunc(there, func(o Machine) bool { return o.ID == m.ID }) {
 			return untrusted{fmt.Errorf("it lacks the certificate of %s, which has this address", there[0].Name)}
 		}
 		if s.certifies(state) {

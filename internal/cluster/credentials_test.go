@@ -43,9 +43,12 @@ func keyFiles(t *testing.T) (director, agent trust.KeyFile) {
 
 func TestCredentials(t *testing.T) {
 	c, other := clustertest.New(t), clustertest.New(t)
-	d1, rs1, nowhere := c.Add("d1", cluster.Director).Folder(), c.Add("rs1", cluster.Server).Folder(), t.TempDir()
+	d1 := c.Add("d1", cluster.Director).Folder()
+	rs1 := c.Add("rs1", cluster.Server).Folder()
+	nowhere := t.TempDir()
 	directorKey, agentKey := keyFiles(t)
-	noDirectorKey, noAgentKey := trust.KeyFile{Path: nowhere + "/d", Role: trust.Director}, trust.KeyFile{Path: nowhere + "/a", Role: trust.Agent}
+	noDirectorKey := trust.KeyFile{Path: nowhere + "/d", Role: trust.Director}
+	noAgentKey := trust.KeyFile{Path: nowhere + "/a", Role: trust.Agent}
 	of := cluster.NewCredentials
 	for _, row := range []struct {
 		name            string
@@ -76,7 +79,10 @@ func TestCredentials(t *testing.T) {
 
 func TestRemovalEndsOpenConnections(t *testing.T) {
 	c := clustertest.New(t)
-	d1, d2, rs1, rs2 := c.Add("d1", cluster.Director), c.Add("d2", cluster.Director), c.Add("rs1", cluster.Server), c.Add("rs2", cluster.Server)
+	d1 := c.Add("d1", cluster.Director)
+	d2 := c.Add("d2", cluster.Director)
+	rs1 := c.Add("rs1", cluster.Server)
+	rs2 := c.Add("rs2", cluster.Server)
 	directorKey, agentKey := keyFiles(t)
 	// The copies never hear of their removal.
 	toRemoved := connect(t, cluster.NewCredentials(d1.Folder(), directorKey), cluster.NewCredentials(copyFolder(t, rs2), agentKey))

@@ -117,7 +117,8 @@ func (s *Session) reload() (*view, error) {
 		return s.view, nil
 	}
 	v := &view{revoked: revoked}
-	if v.version, err = signed.Parse(raw); err != nil || v.version.Cluster != s.self.Cluster || json.Unmarshal(v.version.Payload, &v.roster) != nil {
+	v.version, err = signed.Parse(raw)
+	if err != nil || v.version.Cluster != s.self.Cluster || json.Unmarshal(v.version.Payload, &v.roster) != nil {
 		return s.view, damaged(path)
 	}
 	if v.authorities, err = x509.ParseCertificates(bytes.Join(v.roster.Authorities.Certificates, nil)); err != nil {

@@ -21,7 +21,8 @@ import (
 func TestFollow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, rs1 := c.Add("d1", cluster.Director), c.Add("rs1", cluster.Server)
+		d1 := c.Add("d1", cluster.Director)
+		rs1 := c.Add("rs1", cluster.Server)
 		seen := make(chan string, 100)
 		go func() {
 			defer close(seen)
@@ -53,7 +54,8 @@ func TestFollow(t *testing.T) {
 func TestWritersDoNotOverwriteEachOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, d2 := c.Add("d1", cluster.Director), c.Add("d2", cluster.Director)
+		d1 := c.Add("d1", cluster.Director)
+		d2 := c.Add("d2", cluster.Director)
 		var writers sync.WaitGroup
 		for _, s := range []*cluster.Session{d1, c.Reopen(d1), d2} {
 			writers.Go(func() {
@@ -79,7 +81,9 @@ func TestWritersDoNotOverwriteEachOther(t *testing.T) {
 func TestEncryptionFollowsMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, rs1, witness := c.Add("d1", cluster.Director), c.Add("rs1", cluster.Server), c.Add("w", cluster.Witness)
+		d1 := c.Add("d1", cluster.Director)
+		rs1 := c.Add("rs1", cluster.Server)
+		witness := c.Add("w", cluster.Witness)
 		write(t, d1, "password", "swordfish", cluster.Server)
 		wantDocument(t, witness, "password", "", cluster.ErrNotReader)
 		wantDocument(t, rs1, "ca", "", cluster.ErrNotReader)

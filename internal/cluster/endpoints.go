@@ -48,7 +48,8 @@ func (s *Session) outsideTLS() (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
 	path := filepath.Join(s.folder, EtcdAuthorityFile)
 	if data, err := os.ReadFile(path); err == nil {
-		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(data) {
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(data) {
 			return nil, errors.New(path + ": expected a certificate in PEM")
 		}
 	} else if !errors.Is(err, fs.ErrNotExist) {

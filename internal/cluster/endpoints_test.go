@@ -14,7 +14,9 @@ import (
 
 func TestOwnVoterComesFirst(t *testing.T) {
 	c := clustertest.New(t)
-	_, rs1, rs2 := c.Add("d1", cluster.Director), c.Add("rs1", cluster.Server), c.Add("rs2", cluster.Server)
+	_ = c.Add("d1", cluster.Director)
+	rs1 := c.Add("rs1", cluster.Server)
+	rs2 := c.Add("rs2", cluster.Server)
 	c.Change(func(r *cluster.Roster) { r.Machines[1].Voter = true })
 	wantEqual(t, "on a voter", cluster.EtcdOptions(rs1).Endpoints(), []string{"192.0.2.2:7421", "192.0.2.1:7421"})
 	wantEqual(t, "elsewhere", cluster.EtcdOptions(rs2).Endpoints(), []string{"192.0.2.1:7421", "192.0.2.2:7421"})

@@ -23,8 +23,10 @@ func got[T any](value T, err error) func(*testing.T) T {
 
 // SignAnyway returns the next version of a document, signed by a machine that need not be a director.
 func SignAnyway(t *testing.T, s *Session, name string, change func(*Roster)) []byte {
-	old, r := got(s.stored(name))(t), s.Roster()
-	h, payload := old.Next(), old.Payload
+	old := got(s.stored(name))(t)
+	r := s.Roster()
+	h := old.Next()
+	payload := old.Payload
 	if change != nil {
 		change(&r)
 		payload = got(json.Marshal(r))(t)

@@ -25,17 +25,20 @@ func (s *Session) Follow(ctx context.Context, name string) iter.Seq[Document] {
 		var newest signed.Version
 		for range s.changes(ctx) {
 			s.mu.Lock()
-			heard, fault := s.heard, cmp.Or(s.away, s.faults[name])
+			heard := s.heard
+			fault := cmp.Or(s.away, s.faults[name])
 			s.mu.Unlock()
 			v, err := s.stored(name)
 			if !s.stillMember() { // a wiped folder is not an empty document
 				return
 			}
-			if fault = cmp.Or(err, fault); v.Serial > 0 {
+			fault = cmp.Or(err, fault)
+			if v.Serial > 0 {
 				newest = v
 			}
 			if state := fmt.Sprint(newest.Hash, fault); state != last && (heard || newest.Serial > 0) {
-				if last = state; !yield(s.open(name, newest, fault)) {
+				last = state
+				if !yield(s.open(name, newest, fault)) {
 					return
 				}
 			}
@@ -82,7 +85,9 @@ func (s *Session) watchStore(ctx context.Context) {
 			faults = s.take(ctx, state)
 		}
 		s.mu.Lock()
-		s.heard, s.away, s.faults = true, state.Err, faults
+		s.heard = true
+		s.away = state.Err
+		s.faults = faults
 		s.notifyLocked()
 		s.mu.Unlock()
 	}

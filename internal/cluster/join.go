@@ -25,7 +25,8 @@ func Init(folder string, founder Machine, change func(*Roster)) error {
 		return err
 	}
 	self := newIdentity()
-	self.Cluster, self.ID = clusterID(keyOf(authority)), newMachineID()
+	self.Cluster = clusterID(keyOf(authority))
+	self.ID = newMachineID()
 	r := Roster{Machines: []Machine{{
 		ID: self.ID, Name: founder.Name, Address: founder.Address, Roles: founder.Roles, Joined: time.Now().UTC(),
 		SigningKey: self.public(), EncryptionKey: self.decrypter().Recipient().String(),
@@ -109,7 +110,8 @@ func (c *Candidate) Save(folder string, t Token, w Welcome) error {
 		return errWelcome
 	}
 	self := c.self
-	self.Cluster, self.ID = v.Cluster, w.ID
+	self.Cluster = v.Cluster
+	self.ID = w.ID
 	if err := self.checkCertificate(w.Certificate, authority); err != nil {
 		return err
 	}

@@ -32,9 +32,13 @@ func invite(t *testing.T, director *cluster.Session, ttl time.Duration) cluster.
 func TestRefusalsChangeNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, d2, rs1 := c.Add("d1", cluster.Director), c.Add("d2", cluster.Director), c.Add("rs1", cluster.Server)
-		expired, good := invite(t, d1, time.Second), invite(t, d1, time.Hour)
-		ofOther, foreign := invite(t, d2, time.Hour), invite(t, clustertest.New(t).Director(), time.Hour)
+		d1 := c.Add("d1", cluster.Director)
+		d2 := c.Add("d2", cluster.Director)
+		rs1 := c.Add("rs1", cluster.Server)
+		expired := invite(t, d1, time.Second)
+		good := invite(t, d1, time.Hour)
+		ofOther := invite(t, d2, time.Hour)
+		foreign := invite(t, clustertest.New(t).Director(), time.Hour)
 		time.Sleep(2 * time.Second)
 		before := raw(t, d1, "roster")
 		type request = cluster.JoinRequest
@@ -50,7 +54,10 @@ func TestRefusalsChangeNothing(t *testing.T) {
 			{"damaged", func(r *request) { r.Token = r.Token[:81] }},
 			{"3h0m0s behind", func(r *request) { r.Time = r.Time.Add(-3 * time.Hour) }},
 			{"no member has the ID", func(r *request) { r.Replace = "m-1" }},
-			{"made this token", func(r *request) { r.Name, r.Replace = "d1", d1.Self().ID }},
+			{"made this token", func(r *request) {
+				r.Name = "d1"
+				r.Replace = d1.Self().ID
+			}},
 			{"6m0s ahead", func(r *request) { r.Time = r.Time.Add(6 * time.Minute) }},
 			{"--replace " + rs1.Self().ID, func(r *request) { r.Name = "RS1" }},
 			{"has the address", func(r *request) { r.Address = rs1.Self().Address }},
@@ -58,12 +65,16 @@ func TestRefusalsChangeNothing(t *testing.T) {
 			{"expected an address", func(r *request) { r.Address = netip.AddrPort{} }},
 			{"damaged", func(r *request) { r.SigningKey = nil }},
 			{"same key", func(r *request) { r.SigningKey = d1.Self().SigningKey }},
-			{"role that this token lacks", func(r *request) { r.Name, r.Replace = "d2", d2.Self().ID }},
+			{"role that this token lacks", func(r *request) {
+				r.Name = "d2"
+				r.Replace = d2.Self().ID
+			}},
 			{"another name and address", func(r *request) { r.Replace = rs1.Self().ID }},
 		} {
 			r := cluster.NewCandidate().Request(good, "new", newAddress, "")
 			row.change(&r)
-			if _, err := d1.Admit(t.Context(), r); !errors.Is(err, cluster.ErrRefused) || !strings.Contains(err.Error(), row.want) {
+			_, err := d1.Admit(t.Context(), r)
+			if !errors.Is(err, cluster.ErrRefused) || !strings.Contains(err.Error(), row.want) {
 				t.Errorf("got %v, want %q", err, row.want)
 			}
 		}
@@ -82,7 +93,9 @@ func TestTokenWorksOnce(t *testing.T) {
 		d1 := c.Add("d1", cluster.Director)
 		token, err := cluster.ParseToken(" " + strings.ToUpper(invite(t, d1, time.Hour).String()) + "\n")
 		must.NoError(t, err)
-		unused, candidate, folder := raw(t, d1, "roster"), cluster.NewCandidate(), t.TempDir()
+		unused := raw(t, d1, "roster")
+		candidate := cluster.NewCandidate()
+		folder := t.TempDir()
 		must.NoError(t, os.WriteFile(filepath.Join(d1.Folder(), "documents", ".roster123"), nil, 0o600)) // left by a crash
 		var welcome cluster.Welcome
 		for range 2 { // the first answer is lost
@@ -148,7 +161,8 @@ func handshake(t *testing.T, client *tls.Config, server *cluster.Session) error 
 func TestTokenPinsItsDirector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, rs1 := c.Add("d1", cluster.Director), c.Add("rs1", cluster.Server)
+		d1 := c.Add("d1", cluster.Director)
+		rs1 := c.Add("rs1", cluster.Server)
 		token := invite(t, d1, time.Hour)
 		must.NoError(t, handshake(t, token.TLS(), d1))
 		wantError(t, "a server of the cluster", handshake(t, token.TLS(), rs1), cluster.ErrForeignToken)

@@ -89,7 +89,9 @@ func pause(r *cluster.Roster) error {
 func TestLyingStore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, rs1, stranger := c.Add("d1", cluster.Director), c.Add("rs1", cluster.Server), clustertest.New(t).Director()
+		d1 := c.Add("d1", cluster.Director)
+		rs1 := c.Add("rs1", cluster.Server)
+		stranger := clustertest.New(t).Director()
 		write(t, d1, "config", "one")
 		first := raw(t, d1, "config")
 		write(t, d1, "config", "two")
@@ -127,7 +129,8 @@ func TestLyingStore(t *testing.T) {
 func TestServerCannotChangeRoster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, rs1 := c.Add("d1", cluster.Director), c.Add("rs1", cluster.Server)
+		d1 := c.Add("d1", cluster.Director)
+		rs1 := c.Add("rs1", cluster.Server)
 		_, err := rs1.ChangeRoster(t.Context(), pause)
 		wantError(t, "ChangeRoster", err, cluster.ErrNotDirector)
 		for _, change := range []func(*cluster.Roster){
@@ -146,7 +149,9 @@ func TestServerCannotChangeRoster(t *testing.T) {
 func TestForkStopsChangesUntilOverruled(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, rs1, rs2 := c.Add("d1", cluster.Director), c.Add("rs1", cluster.Server), c.Add("rs2", cluster.Server)
+		d1 := c.Add("d1", cluster.Director)
+		rs1 := c.Add("rs1", cluster.Server)
+		rs2 := c.Add("rs2", cluster.Server)
 		d2 := branch(t, c.Add("d2", cluster.Director))
 		c.Remove(rs2)
 		_, err := d2.ChangeRoster(t.Context(), pause)
@@ -178,7 +183,8 @@ func TestForkStopsChangesUntilOverruled(t *testing.T) {
 func TestRemovedDirector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, rs1 := c.Add("d1", cluster.Director), c.Add("rs1", cluster.Server)
+		d1 := c.Add("d1", cluster.Director)
+		rs1 := c.Add("rs1", cluster.Server)
 		synctest.Wait()
 		away := copyFolder(t, rs1)
 		d2 := c.Add("d2", cluster.Director)
@@ -205,7 +211,8 @@ func TestRemovedDirector(t *testing.T) {
 		_, err = rs1.Peer(cluster.Impersonate(t, rogue, d2.Self()))
 		wantError(t, "its certificate for d2", err, cluster.ErrStranger)
 
-		if _, err = d2.ChangeRoster(t.Context(), remove(d2.Self().ID)); err == nil {
+		_, err = d2.ChangeRoster(t.Context(), remove(d2.Self().ID))
+		if err == nil {
 			t.Error("the last director can leave")
 		}
 	})
@@ -214,9 +221,12 @@ func TestRemovedDirector(t *testing.T) {
 func TestDirectorFromBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, rs1, rs2 := c.Add("d1", cluster.Director), c.Add("rs1", cluster.Server), c.Add("rs2", cluster.Server)
+		d1 := c.Add("d1", cluster.Director)
+		rs1 := c.Add("rs1", cluster.Server)
+		rs2 := c.Add("rs2", cluster.Server)
 		write(t, d1, "config", "saved", cluster.Server)
-		backup, folder := cluster.ExportQuickly(t, d1, "open sesame"), t.TempDir()
+		backup := cluster.ExportQuickly(t, d1, "open sesame")
+		folder := t.TempDir()
 		write(t, d1, "config", "lost", cluster.Server)
 		write(t, c.Add("d2", cluster.Director), "accounts", "by a director that the backup lacks")
 		c.Remove(rs2)

@@ -98,10 +98,12 @@ func (m Machine) check() error {
 	if err := CheckName(m.Name); err != nil {
 		return err
 	}
-	if a := m.Address; !a.IsValid() || a.Addr().IsUnspecified() || a.Addr().IsMulticast() || a.Addr().Zone() != "" || a.Port() == 0 || a.Port() == 65535 {
+	a := m.Address
+	if !a.IsValid() || a.Addr().IsUnspecified() || a.Addr().IsMulticast() || a.Addr().Zone() != "" || a.Port() == 0 || a.Port() == 65535 {
 		return fmt.Errorf("address %.70q: expected an address and a port that other machines can reach", a)
 	}
-	if _, err := age.ParseX25519Recipient(m.EncryptionKey); err != nil || len(m.SigningKey) != ed25519.PublicKeySize {
+	_, err := age.ParseX25519Recipient(m.EncryptionKey)
+	if err != nil || len(m.SigningKey) != ed25519.PublicKeySize {
 		return fmt.Errorf("the keys of %s are damaged", m.Name)
 	}
 	// age finds a point of low order only when it encrypts, and one such key would block every encrypted document.

@@ -74,7 +74,8 @@ func (s *Session) CheckRepair(name string, old, raw []byte) error {
 	}
 	before, _ := signed.Parse(old) // what is no document counts as missing
 	v, _ := signed.Parse(raw)
-	if newest, _, err := s.accept(name, raw); err != nil || v.Hash != newest.Hash || v.Compare(before) != signed.Newer {
+	newest, _, err := s.accept(name, raw)
+	if err != nil || v.Hash != newest.Hash || v.Compare(before) != signed.Newer {
 		return fmt.Errorf("document %s: expected a newer version that a director has signed", name)
 	}
 	return nil
@@ -143,7 +144,8 @@ func (s *Session) overrule(ctx context.Context, f named, change func(*Roster) er
 	}
 	// The clock puts it after eras that a director from a backup does not know of.
 	h := signed.Header{Era: max(f.newest.Era+1, time.Now().UnixMilli()), Serial: f.newest.Serial + 1}
-	if other, _ := signed.Parse(f.raw); errors.Is(f.err, ErrForked) {
+	other, _ := signed.Parse(f.raw)
+	if errors.Is(f.err, ErrForked) {
 		h.Serial = max(h.Serial, other.Serial+1)
 	}
 	var v signed.Version

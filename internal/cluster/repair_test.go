@@ -13,7 +13,8 @@ import (
 func TestOnlyDirectorsRepairForgeries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, rs1 := c.Director(), c.Add("rs1", cluster.Server)
+		d1 := c.Director()
+		rs1 := c.Add("rs1", cluster.Server)
 		write(t, d1, "lost", "one")
 		plant(t, c, "lost", nil)
 		plant(t, c, "forged", []byte("x"))

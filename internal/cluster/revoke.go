@@ -25,7 +25,8 @@ func (s *Session) Revoke(ctx context.Context, id string) (offline, err error) {
 	remove := func(r *Roster) error { r.Remove(id); return nil }
 	var sent unconfirmedError
 	for again := true; again; again = sleep.For(ctx, pollInterval) == nil {
-		if _, offline = s.ChangeRoster(ctx, remove); offline == nil {
+		_, offline = s.ChangeRoster(ctx, remove)
+		if offline == nil {
 			return nil, nil
 		}
 		errors.As(offline, &sent)

@@ -30,7 +30,8 @@ func TestRevokeNeedsNoStore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := clustertest.New(t)
-				rs1, etcd := c.Add("rs1", cluster.Server), &dropping{Store: c.Server.Client(), err: answer}
+				rs1 := c.Add("rs1", cluster.Server)
+				etcd := &dropping{Store: c.Server.Client(), err: answer}
 				d, err := cluster.OpenOn(c.Director().Folder(), etcd)
 				must.NoError(t, err)
 				defer d.Close()

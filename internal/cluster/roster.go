@@ -92,8 +92,11 @@ func (r Roster) authorizes(v signed.Version) bool {
 }
 
 func (r Roster) clone() Roster {
-	r.Machines, r.Invitations = slices.Clone(r.Machines), slices.Clone(r.Invitations)
-	r.Revoked, r.Endpoints, r.Vouched = slices.Clone(r.Revoked), slices.Clone(r.Endpoints), maps.Clone(r.Vouched)
+	r.Machines = slices.Clone(r.Machines)
+	r.Invitations = slices.Clone(r.Invitations)
+	r.Revoked = slices.Clone(r.Revoked)
+	r.Endpoints = slices.Clone(r.Endpoints)
+	r.Vouched = maps.Clone(r.Vouched)
 	for i := range r.Machines {
 		r.Machines[i].Roles = slices.Clone(r.Machines[i].Roles)
 	}

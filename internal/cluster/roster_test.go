@@ -26,7 +26,8 @@ func TestRoles(t *testing.T) {
 
 func TestRosterRefusesChanges(t *testing.T) {
 	c := clustertest.New(t)
-	d1, _ := c.Add("d1", cluster.Director), c.Add("d2", cluster.Director)
+	d1 := c.Add("d1", cluster.Director)
+	_ = c.Add("d2", cluster.Director)
 	before := d1.SignedRoster()
 	for _, row := range []struct {
 		name, want string

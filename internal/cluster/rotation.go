@@ -110,7 +110,8 @@ func (s *Session) AdvanceAuthority(ctx context.Context, from Rotation) error {
 		if r.Authorities.Rotation != from {
 			return ErrOvertaken
 		}
-		if r.Authorities = (Authorities{from.Next(roster), list}); r.Authorities.Step == Use {
+		r.Authorities = (Authorities{from.Next(roster), list})
+		if r.Authorities.Step == Use {
 			r.Invitations = nil // tokens pin the old CA
 		}
 		return nil

@@ -15,8 +15,11 @@ import (
 
 func TestRotatedCARefusesOldCertificates(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, ctx, roles := clustertest.New(t), t.Context(), []cluster.Role{cluster.Server}
-		d1, folder := c.Director(), t.TempDir()
+		c := clustertest.New(t)
+		ctx := t.Context()
+		roles := []cluster.Role{cluster.Server}
+		d1 := c.Director()
+		folder := t.TempDir()
 		must.NoError(t, os.CopyFS(folder, os.DirFS(c.Add("lvs2", cluster.Director).Folder())))
 		away, err := cluster.OpenOn(folder, memory.New().Client())
 		must.NoError(t, err)
@@ -68,7 +71,8 @@ func TestRotatedCARefusesOldCertificates(t *testing.T) {
 }
 
 func TestRemovalExposesRotation(t *testing.T) {
-	one, two := cluster.Roster{Revoked: []string{"a"}}, cluster.Roster{Revoked: []string{"a", "b"}}
+	one := cluster.Roster{Revoked: []string{"a"}}
+	two := cluster.Roster{Revoked: []string{"a", "b"}}
 	r := cluster.Rotation{}.Next(one).Next(two)
 	wantEqual(t, "count and exposure", []any{r.Count, r.Exposed(one), r.Exposed(two)}, []any{2, false, true})
 }

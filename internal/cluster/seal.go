@@ -88,14 +88,20 @@ func (s *Session) seal(name string, h signed.Header, data []byte, readers []Role
 
 func (i identity) seal(r Roster, name string, h signed.Header, data []byte, readers []Role) (signed.Version, error) {
 	self, _ := r.byID(i.ID)
-	h.Cluster, h.Name, h.By, h.ByName, h.At = i.Cluster, name, i.ID, self.Name, time.Now().UTC()
+	h.Cluster = i.Cluster
+	h.Name = name
+	h.By = i.ID
+	h.ByName = self.Name
+	h.At = time.Now().UTC()
 	if len(readers) > 0 {
 		machines, hash := r.recipients(readers)
 		sealed, err := Encrypt(data, machines...)
 		if err != nil {
 			return signed.Version{}, err
 		}
-		data, h.Readers, h.Recipients = sealed, convert[string](readers), hash
+		data = sealed
+		h.Readers = convert[string](readers)
+		h.Recipients = hash
 	}
 	return signed.Sign(i.SigningKey, h, data)
 }
@@ -111,7 +117,8 @@ func (s *Session) decryptDocument(name string, v signed.Version) (data []byte, e
 	if p, ok := s.plaintexts.load(name); ok && p.hash == v.Hash {
 		return slices.Clone(p.data), nil
 	}
-	if data, err = s.Decrypt(v.Payload); err == nil {
+	data, err = s.Decrypt(v.Payload)
+	if err == nil {
 		s.plaintexts.store(name, plaintext{v.Hash, slices.Clone(data)})
 	}
 	return data, err

@@ -55,7 +55,8 @@ func found(t *testing.T, endpoints ...string) string {
 
 func TestSourceRunsWhileJoined(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		source, runs := cluster.Source{Folder: found(t)}, 0
+		source := cluster.Source{Folder: found(t)}
+		runs := 0
 		wantEqual(t, "Joined", source.Joined(), true)
 		source.Await = func(_ context.Context, folder string) (*cluster.Session, error) {
 			return cluster.OpenOn(folder, memory.New().Client())
@@ -94,7 +95,8 @@ func TestDamagedFolderIsStillJoined(t *testing.T) {
 func TestStatements(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		rs1, rs2 := c.Add("rs1", cluster.Server), c.Add("rs2", cluster.Server)
+		rs1 := c.Add("rs1", cluster.Server)
+		rs2 := c.Add("rs2", cluster.Server)
 		statement := rs2.Sign("a", []byte("one\ntwo"))
 		if m, data, err := rs1.Verify("a", statement); err != nil || m.Name != "rs2" || string(data) != "one\ntwo" {
 			t.Fatalf("Verify = %s, %q, %v", m.Name, data, err)

@@ -37,7 +37,8 @@ func (s *Session) Verify(key string, statement []byte) (Machine, []byte, error) 
 func (s *Session) verify(key ed25519.PublicKey, message, signature []byte) bool {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%x %x %s", []byte(key), signature, message))
 	_, valid := s.verified.load(sum)
-	if valid = valid || ed25519.Verify(key, message, signature); valid {
+	valid = valid || ed25519.Verify(key, message, signature)
+	if valid {
 		s.verified.store(sum, struct{}{})
 	}
 	return valid

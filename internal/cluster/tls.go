@@ -65,7 +65,9 @@ func (s *Session) Peer(state tls.ConnectionState) (Machine, error) {
 	if err != nil {
 		return Machine{}, err
 	}
-	if c, now := state.PeerCertificates[0], time.Now(); now.Before(c.NotBefore) || now.After(c.NotAfter) {
+	c := state.PeerCertificates[0]
+	now := time.Now()
+	if now.Before(c.NotBefore) || now.After(c.NotAfter) {
 		return Machine{}, fmt.Errorf("%s: %w", m.Name, ErrExpired)
 	}
 	return m, nil

@@ -19,7 +19,9 @@ func connectionOf(s *cluster.Session) tls.ConnectionState {
 func TestTLSAdmitsOnlyMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, rs1, stranger := c.Director(), c.Add("rs1", cluster.Server), clustertest.New(t).Director()
+		d1 := c.Director()
+		rs1 := c.Add("rs1", cluster.Server)
+		stranger := clustertest.New(t).Director()
 		for _, row := range []struct {
 			name, id string
 			server   *cluster.Session

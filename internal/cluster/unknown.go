@@ -20,7 +20,8 @@ func unmarshalWith[T any](data []byte, known *T, unknown *map[string]json.RawMes
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		delete(fields, name)
 	}
-	if *unknown = nil; len(fields) > 0 {
+	*unknown = nil
+	if len(fields) > 0 {
 		*unknown = fields
 	}
 	return nil

@@ -11,7 +11,8 @@ import (
 // record logs a login or an account change, and appends it to the audit file. The director audits changes to the
 // cluster itself. Refusals go to a separate file, so unauthenticated clients can't push the real changes out.
 func (c *Console) record(change control.Change) {
-	file, log := &c.done, c.options.Log
+	file := &c.done
+	log := c.options.Log
 	if change.Error != "" {
 		file = &c.refused
 		log.Warn("Refused", "operation", change.Operation, "user", change.Name, "address", change.From, "error", change.Error)

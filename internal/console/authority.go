@@ -91,9 +91,13 @@ func sign(template *x509.Certificate, issuer *tls.Certificate) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	parent, signer, chain := template, any(key), []byte(nil)
+	parent := template
+	signer := any(key)
+	chain := []byte(nil)
 	if issuer != nil {
-		parent, signer, chain = issuer.Leaf, issuer.PrivateKey, certificatePEM(issuer.Leaf.Raw)
+		parent = issuer.Leaf
+		signer = issuer.PrivateKey
+		chain = certificatePEM(issuer.Leaf.Raw)
 	}
 	public, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer)
 	if err != nil {

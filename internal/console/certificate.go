@@ -128,7 +128,8 @@ var domainName = lazy.Compile(`^[\w-]+(\.[\w-]+)*$`)
 // hostNames returns localhost, and the machine's name if a certificate can hold it.
 func hostNames() []string {
 	host, _ := os.Hostname()
-	if host = strings.TrimSuffix(host, "."); !domainName.MatchString(host) {
+	host = strings.TrimSuffix(host, ".")
+	if !domainName.MatchString(host) {
 		return []string{"localhost"}
 	}
 	return []string{"localhost", host}

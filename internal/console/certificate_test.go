@@ -70,7 +70,8 @@ func TestClientsTrustRenewals(t *testing.T) {
 			copied, err := os.ReadFile(filepath.Join(c.State, trustFile))
 			must.NoError(t, err)
 			equal(t, "the file for clients has a key", false, strings.Contains(string(copied), "PRIVATE"))
-			roots, seen := x509.NewCertPool(), map[string]bool{}
+			roots := x509.NewCertPool()
+			seen := map[string]bool{}
 			roots.AppendCertsFromPEM(copied)
 			for range 5 {
 				must.NoError(t, c.refresh(now))
@@ -95,7 +96,8 @@ func TestAuthorityIsLimited(t *testing.T) {
 	roots.AddCert(authority.Leaf)
 	trusted := func(name string, usage x509.ExtKeyUsage) bool {
 		template := serverTemplate(now)
-		template.DNSNames, template.ExtKeyUsage = []string{name}, []x509.ExtKeyUsage{usage}
+		template.DNSNames = []string{name}
+		template.ExtKeyUsage = []x509.ExtKeyUsage{usage}
 		pair, err := c.writePair("other.pem", template, authority)
 		must.NoError(t, err)
 		_, err = pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: template.ExtKeyUsage})

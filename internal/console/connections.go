@@ -70,7 +70,8 @@ func (cs *connections) closeFirst(a, b *connection) int {
 
 func (cs *connections) remove(c *connection) {
 	delete(cs.open, c.Conn)
-	if cs.bySource[c.source]--; cs.bySource[c.source] == 0 {
+	cs.bySource[c.source]--
+	if cs.bySource[c.source] == 0 {
 		delete(cs.bySource, c.source)
 	}
 }

@@ -82,7 +82,8 @@ func Open(o Options) (*Console, error) {
 		done:    audit.Log{Path: filepath.Join(o.State, "audit.jsonl")},
 		refused: audit.Log{Path: filepath.Join(o.State, "refused.jsonl")},
 	}
-	if c.store, err = openStore(filepath.Join(o.State, "accounts.json")); err == nil {
+	c.store, err = openStore(filepath.Join(o.State, "accounts.json"))
+	if err == nil {
 		err = c.certificate.refresh(c.now())
 	}
 	if err != nil {

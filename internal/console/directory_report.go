@@ -20,7 +20,8 @@ func faultsOf(s directory.Status, now time.Time) (f status.DirectoryFaults) {
 			f.Down = append(f.Down, server.URL)
 		}
 	}
-	f.Usable, f.Settings = len(f.Down) < len(s.Servers), len(s.Problems) > 0
+	f.Usable = len(f.Down) < len(s.Servers)
+	f.Settings = len(s.Problems) > 0
 	return f
 }
 
@@ -28,7 +29,8 @@ func faultsOf(s directory.Status, now time.Time) (f status.DirectoryFaults) {
 // only if there were some before. The director forgets a report that is not repeated.
 func (c *Console) reportDirectory(ctx context.Context, before bool) (faulty bool) {
 	f := faultsOf(c.directory.Status(), c.now())
-	if faulty = len(f.Down) > 0 || f.Settings; faulty || before {
+	faulty = len(f.Down) > 0 || f.Settings
+	if faulty || before {
 		ctx, cancel := context.WithTimeout(ctx, upkeepInterval)
 		defer cancel()
 		if err := c.link.client.Call(ctx, "PUT /v1/accounts/directory", f, new(control.None)); err != nil {

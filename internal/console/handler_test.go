@@ -32,7 +32,8 @@ func TestRoles(t *testing.T) {
 			}
 			want := name == "admin" || slices.Contains(public, route.Op.Name) || user && slices.Contains(personal, route.Op.Name) ||
 				slices.Contains(strings.Fields(proxies[name]), route.Op.Name)
-			if code := b.call(route.Pattern, nil); want == (code == "unauthorized" || code == "forbidden") || code == "internal" {
+			code := b.call(route.Pattern, nil)
+			if want == (code == "unauthorized" || code == "forbidden") || code == "internal" {
 				t.Errorf("%s as %s: %s", route.Pattern, name, code)
 			}
 		}
@@ -88,7 +89,8 @@ func TestTokens(t *testing.T) {
 func TestTokenOfAProxy(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	admin, stranger := s.admin(), s.browser()
+	admin := s.admin()
+	stranger := s.browser()
 	admin.header = http.Header{"Authorization": {"Bearer eyJ.proxy"}, "Content-Type": {"application/json"}}
 	stranger.header = admin.header.Clone()
 	admin.reads("ok")

@@ -132,7 +132,8 @@ func (q *quota) enter(client string) bool {
 func (q *quota) leave(client string) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if q.open[client]--; q.open[client] == 0 {
+	q.open[client]--
+	if q.open[client] == 0 {
 		delete(q.open, client)
 	}
 }

@@ -9,7 +9,8 @@ import (
 func TestOnlyFailuresCount(t *testing.T) {
 	t.Parallel()
 	var l limits
-	now, b := time.Now(), budget{perSource, "a"}
+	now := time.Now()
+	b := budget{perSource, "a"}
 	for failures := range 10 {
 		l.charge(now, b) // a right password
 		l.refund(now, b)

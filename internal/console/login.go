@@ -30,7 +30,8 @@ func (c *Console) logIn(ctx context.Context, in Login) (none control.None, err e
 	if name, ok := c.memberName(in.User); ok {
 		return none, c.logInMember(ctx, name, in)
 	}
-	v, u := visitOf(ctx), c.store.read().Users[in.User]
+	v := visitOf(ctx)
+	u := c.store.read().Users[in.User]
 	err = c.checkLogin(ctx, in, u)
 	entry := control.Change{Caller: control.Caller{Name: in.User, From: v.from.String(), Role: u.Role}, Operation: "logIn", What: "logged in"}
 	switch {
@@ -44,7 +45,8 @@ func (c *Console) logIn(ctx context.Context, in Login) (none control.None, err e
 		if u.Role == 0 {
 			entry.Name = "(unknown)" // people type their password into the wrong field
 		}
-		entry.What, entry.Error = "tried to log in", err.Error()
+		entry.What = "tried to log in"
+		entry.Error = err.Error()
 		c.record(entry)
 		c.failures.Add(1)
 	case !errors.Is(err, errCodeNeeded): // over a limit: only counted, so that a flood can't keep the disk busy
@@ -67,7 +69,8 @@ func (c *Console) checkLogin(ctx context.Context, in Login, u account) error {
 		if current.Password != u.Password { // it has changed meanwhile
 			return errWrongLogin
 		}
-		current.LastLogin, current.rescue = Use{c.now(), v.from.String()}, ""
+		current.LastLogin = Use{c.now(), v.from.String()}
+		current.rescue = ""
 		return c.checkCode(v, in, &current.TOTP)
 	}))
 }

@@ -25,7 +25,8 @@ func (c *Console) memberName(typed string) (string, bool) {
 
 // logInMember logs a user of the directory in by password.
 func (c *Console) logInMember(ctx context.Context, name string, in Login) error {
-	v, asked := visitOf(ctx), c.now()
+	v := visitOf(ctx)
+	asked := c.now()
 	p, budgets := c.admit(v, in, c.store.user(memberPrefix+name))
 	u, err := c.checkMemberPassword(ctx, budgets, in.Password, func() (directory.User, error) { return c.directory.Find(ctx, name) })
 	if errors.Is(err, errWrongLogin) { // takes as long as a wrong local login, and counts like one
@@ -42,7 +43,8 @@ func (c *Console) logInMember(ctx context.Context, name string, in Login) error 
 // without a role. While it waits for the directory, it holds nothing that a local login needs: no place in a lane, and
 // no part of the client's budget, which is budgets[0]. A second budget stands for the account.
 func (c *Console) checkMemberPassword(ctx context.Context, budgets []budget, password string, find func() (directory.User, error)) (u directory.User, err error) {
-	v, client := visitOf(ctx), budgets[0]
+	v := visitOf(ctx)
+	client := budgets[0]
 	if wait := c.limits.wait(c.now(), client); wait > 0 {
 		return u, tooManyTries(v, wait)
 	}
@@ -76,7 +78,8 @@ func (c *Console) checkMemberPassword(ctx context.Context, budgets []budget, pas
 // enterDirectory bounds the logins that wait for the directory: for each client, and for all strangers together. Call
 // leave either way.
 func (c *Console) enterDirectory(client budget) (leave func(), ok bool) {
-	own, all := c.lookupsOf.enter(client.key), c.lookups.enter(client.name)
+	own := c.lookupsOf.enter(client.key)
+	all := c.lookups.enter(client.name)
 	return func() {
 		c.lookupsOf.leave(client.key)
 		c.lookups.leave(client.name)
@@ -91,11 +94,13 @@ func (c *Console) startMember(v *visit, u directory.User, asked time.Time, code 
 		if _, known := a.Members[u.ID]; !known && len(a.Members) >= maxAccounts {
 			return control.Conflict("%d users of the directory have logged in here: an administrator must remove one", maxAccounts)
 		}
-		if a.applyLookup(u.ID, u, asked, c.now()); a.memberID(name) != u.ID || a.Members[u.ID].Role == 0 {
+		a.applyLookup(u.ID, u, asked, c.now())
+		if a.memberID(name) != u.ID || a.Members[u.ID].Role == 0 {
 			return errWrongLogin // it has changed meanwhile
 		}
 		return a.editMember(u.ID, func(current *account) error {
-			was, current.LastLogin = *current, Use{c.now(), v.from.String()}
+			was = *current
+			current.LastLogin = Use{c.now(), v.from.String()}
 			return c.checkCode(v, Login{User: memberPrefix + u.ID, Code: code}, &current.TOTP)
 		})
 	})
@@ -119,7 +124,8 @@ func (c *Console) recordMemberLogin(v *visit, u directory.User, operation, sourc
 	case err == nil:
 		c.record(entry)
 	case errors.Is(err, errWrongLogin), errors.Is(err, errWrongCode), errors.Is(err, errWrongTicket):
-		entry.What, entry.Error = "tried to log in by "+source, cmp.Or(u.Refusal, err.Error())
+		entry.What = "tried to log in by " + source
+		entry.Error = cmp.Or(u.Refusal, err.Error())
 		c.record(entry)
 		c.failures.Add(1)
 	case !errors.Is(err, errCodeNeeded) && !errors.Is(err, errDirectoryDown):

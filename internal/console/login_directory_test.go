@@ -62,7 +62,8 @@ func TestLoginByDirectory(t *testing.T) {
 func TestLimitOfAMemberFollowsARename(t *testing.T) {
 	t.Parallel()
 	s := newStillSite(t)
-	server, known := s.withDirectory(""), s.admin().logIn("ok", "ann", password)
+	server := s.withDirectory("")
+	known := s.admin().logIn("ok", "ann", password)
 	for _, guesser := range []*browser{s.browser(), s.browser()} {
 		for range 10 {
 			guesser.logIn("wrong_login", "ann", "guess")
@@ -77,7 +78,9 @@ func TestLimitOfAMemberFollowsARename(t *testing.T) {
 func TestAFrozenDirectoryBlocksNoLocalLogin(t *testing.T) {
 	t.Parallel()
 	s := newStillSite(t)
-	server, _, office := s.withDirectory(""), s.admin(), s.browser()
+	server := s.withDirectory("")
+	_ = s.admin()
+	office := s.browser()
 	var logins sync.WaitGroup
 	defer logins.Wait()
 	var waiting atomic.Int32
@@ -104,7 +107,8 @@ func TestLeavingDuringALogin(t *testing.T) {
 	for name, enrolled := range map[string]bool{"with a second factor": true, "without": false} {
 		t.Run(name, func(t *testing.T) {
 			s := newStillSite(t)
-			server, b := s.withDirectory(""), s.admin().logIn("ok", "ann", password)
+			server := s.withDirectory("")
+			b := s.admin().logIn("ok", "ann", password)
 			if enrolled {
 				b.enroll()
 			}
@@ -121,8 +125,10 @@ func TestLeavingDuringALogin(t *testing.T) {
 
 func TestLoginByTicket(t *testing.T) {
 	t.Parallel()
-	s, kdc := newStillSite(t), directorytest.NewKDC(t, "HTTP/lvs1")
-	server, b := s.withDirectory(kdc.Settings()), s.browser()
+	s := newStillSite(t)
+	kdc := directorytest.NewKDC(t, "HTTP/lvs1")
+	server := s.withDirectory(kdc.Settings())
+	b := s.browser()
 	server.SetPerson("uuid-2", "out")
 	const route = "POST /console/login/kerberos"
 	try := func(want, user, code string) *browser {

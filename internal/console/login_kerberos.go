@@ -22,7 +22,8 @@ type TicketLogin struct {
 
 // logInByTicket is the only route that asks for a ticket. Every other request uses the session that it starts.
 func (c *Console) logInByTicket(ctx context.Context, in TicketLogin) (none control.None, err error) {
-	v, asked := visitOf(ctx), c.now()
+	v := visitOf(ctx)
+	asked := c.now()
 	if !c.directory.Kerberos() || c.store.empty() {
 		return none, control.NotFound("", "logins by Kerberos are off")
 	}
@@ -52,7 +53,8 @@ func (c *Console) checkTicket(ctx context.Context, token string) (u directory.Us
 	if wait := c.limits.charge(c.now(), client); wait > 0 {
 		return u, tooManyTries(v, wait)
 	}
-	switch u, err = c.directory.Accept(ctx, token, v.from); {
+	u, err = c.directory.Accept(ctx, token, v.from)
+	switch {
 	case errors.Is(err, directory.ErrDown):
 		err = errDirectoryDown
 	case err != nil:

@@ -36,7 +36,8 @@ func TestSetup(t *testing.T) {
 func TestLimitOfAnAddress(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	admin, guesser := s.admin(), s.browser()
+	admin := s.admin()
+	guesser := s.browser()
 	for i := range 10 {
 		guesser.logIn("wrong_login", fmt.Sprint("user", i), password)
 	}
@@ -101,7 +102,8 @@ func (b *browser) enroll() (app func(off time.Duration) string, recovery []strin
 func TestTOTP(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	admin, other := s.admin(), s.browser().logIn("ok", "admin", password)
+	admin := s.admin()
+	other := s.browser().logIn("ok", "admin", password)
 	app, recovery := admin.enroll()
 	other.logIn("wrong_login", "admin", "guess").logIn("code_needed", "admin", password).reads("unauthorized")
 	try := func(want, code string) {

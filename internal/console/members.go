@@ -83,7 +83,8 @@ func (a *accounts) applyLookup(id string, u directory.User, at, now time.Time) {
 	}
 	if u.Role == 0 {
 		a.left[id] = at
-		if delete(a.Members, id); known && a.Factors[id].Key != "" {
+		delete(a.Members, id)
+		if known && a.Factors[id].Key != "" {
 			a.Members[id] = member{Name: m.Name, Checked: at, LastLogin: m.LastLogin}
 		}
 		return
@@ -91,7 +92,9 @@ func (a *accounts) applyLookup(id string, u directory.User, at, now time.Time) {
 	if m.Salt == "" {
 		m.Salt = rand.Text()
 	}
-	m.Name, m.Role, m.Checked = memberPrefix+u.Name, u.Role, at
+	m.Name = memberPrefix + u.Name
+	m.Role = u.Role
+	m.Checked = at
 	if former := a.memberID(m.Name); former != id { // the name may have passed to another person
 		delete(a.Members, former)
 	}

@@ -32,7 +32,9 @@ func (c *Console) followDirectory(ctx context.Context) {
 
 // recheckMembers updates the role of each member, and of each creator of a token. Sessions follow by themselves.
 func (c *Console) recheckMembers(ctx context.Context) {
-	before, asked, names := c.store.read(), c.now(), map[string]string{}
+	before := c.store.read()
+	asked := c.now()
+	names := map[string]string{}
 	for _, t := range before.Tokens {
 		if t.ByID != "" { // it may come from another console
 			names[t.ByID] = t.By
@@ -77,7 +79,8 @@ func (c *Console) revokeTokens(ctx context.Context, tokens map[string]Token, fou
 	var keys []string
 	for key, t := range tokens {
 		if u, ok := found[t.ByID]; ok && u.Role < t.Role {
-			keys, changes = append(keys, key), append(changes, fmt.Sprintf("revoked the token %s of %s", t.Name, t.By))
+			keys = append(keys, key)
+			changes = append(changes, fmt.Sprintf("revoked the token %s of %s", t.Name, t.By))
 		}
 	}
 	if len(keys) == 0 {

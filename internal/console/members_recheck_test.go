@@ -15,9 +15,11 @@ import (
 func TestAccessFollowsTheGroups(t *testing.T) {
 	t.Parallel()
 	s := newStillSite(t)
-	server, local := s.withDirectory(""), s.admin().program(NewToken{"local", control.Administrator, nil, 1})
+	server := s.withDirectory("")
+	local := s.admin().program(NewToken{"local", control.Administrator, nil, 1})
 	b := s.browser().logIn("ok", "ann", password)
-	high, low := b.program(NewToken{"high", control.Operator, nil, 1}), b.program(NewToken{"low", control.Reader, nil, 1})
+	high := b.program(NewToken{"high", control.Operator, nil, 1})
+	low := b.program(NewToken{"low", control.Reader, nil, 1})
 	s.recheckMembers(t.Context())
 	high.reads("ok")
 
@@ -49,7 +51,8 @@ func TestAccessFollowsTheGroups(t *testing.T) {
 func TestTheConsoleRechecksByItself(t *testing.T) {
 	t.Parallel()
 	s := newStillSite(t)
-	server, b := s.withDirectory(""), s.admin().logIn("ok", "ann", password)
+	server := s.withDirectory("")
+	b := s.admin().logIn("ok", "ann", password)
 	s.stop()
 	server.SetMembers(directorytest.Admins)
 	s.serve = (*Console).Serve
@@ -62,7 +65,8 @@ func TestTheConsoleRechecksByItself(t *testing.T) {
 func TestAccessEndsWithTheGraceTime(t *testing.T) {
 	t.Parallel()
 	s := newStillSite(t)
-	server, b := s.withDirectory(""), s.admin().logIn("ok", "ann", password)
+	server := s.withDirectory("")
+	b := s.admin().logIn("ok", "ann", password)
 	program := b.program(NewToken{"ci", control.Reader, nil, 1})
 	for _, dn := range []string{annDN, directorytest.Searcher} {
 		server.Fail(dn, ldap.LDAPResultUnavailable)
@@ -82,7 +86,8 @@ func TestAccessEndsWithTheGraceTime(t *testing.T) {
 func TestARecheckBringsNoRemovedMemberBack(t *testing.T) {
 	t.Parallel()
 	s := newStillSite(t)
-	server, admin := s.withDirectory(""), s.admin()
+	server := s.withDirectory("")
+	admin := s.admin()
 	s.browser().logIn("ok", "ann", password)
 	server.Hook(directorytest.People, sync.OnceValue(func() uint16 {
 		equal(t, "removal", "ok", admin.call("DELETE /console/users?name=ldap:ann", nil))

@@ -18,7 +18,9 @@ var ann = directory.User{ID: "uuid-1", Name: "ann", Role: control.Administrator}
 
 func TestALateLookupBringsNoRoleBack(t *testing.T) {
 	t.Parallel()
-	a, now, demoted := new(accounts).clone(), time.Now(), ann
+	a := new(accounts).clone()
+	now := time.Now()
+	demoted := ann
 	demoted.Role = control.Reader
 	a.applyLookup(ann.ID, demoted, now, now)
 	a.applyLookup(ann.ID, ann, now.Add(-time.Second), now)
@@ -61,7 +63,8 @@ func TestConsolesShareAMembersFactorAndTokens(t *testing.T) {
 func TestTheNextOwnerOfANameInheritsNothing(t *testing.T) {
 	t.Parallel()
 	s := newStillSite(t)
-	server, first := s.withDirectory(""), s.admin().logIn("ok", "ann", password)
+	server := s.withDirectory("")
+	first := s.admin().logIn("ok", "ann", password)
 	_, recovery := first.enroll()
 	server.SetMembers(directorytest.Admins, server.SetPerson(ann.ID, "ann.lee"), server.SetPerson("uuid-2", "ann"))
 	second := s.browser().logIn("ok", "ann", password)
@@ -76,7 +79,8 @@ func TestTheNextOwnerOfANameInheritsNothing(t *testing.T) {
 func TestRoomForMembers(t *testing.T) {
 	t.Parallel()
 	s := newStillSite(t)
-	server, b := s.withDirectory(""), s.admin().logIn("ok", "ann", password)
+	server := s.withDirectory("")
+	b := s.admin().logIn("ok", "ann", password)
 	server.SetMembers(directorytest.Viewers, server.SetPerson("uuid-2", "vic"))
 	s.edit(func(a *accounts) {
 		for i := range 499 {

@@ -28,11 +28,14 @@ func memory() (m runtime.MemStats) {
 func TestSlowHashMemory(t *testing.T) {
 	tier.Slow(t)
 	const logins, block = 5, 64 << 20
-	c, l, before := &Console{now: time.Now, cost: defaultCost}, newLane(), memory()
+	c := &Console{now: time.Now, cost: defaultCost}
+	l := newLane()
+	before := memory()
 	var all sync.WaitGroup
 	for i := range logins {
 		all.Go(func() {
-			if right, err := c.verify(t.Context(), place{l, fmt.Sprint(i)}, passwordHash{}, ""); right || err != nil {
+			right, err := c.verify(t.Context(), place{l, fmt.Sprint(i)}, passwordHash{}, "")
+			if right || err != nil {
 				t.Errorf("an unknown user: %v, %v", right, err)
 			}
 		})
@@ -58,7 +61,8 @@ func TestSlowAnHourLeaksNothing(t *testing.T) {
 			if !updates.Scan() {
 				t.Fatal("the stream has ended: ", updates.Err())
 			}
-			if s.pass(time.Second); second%10 == 0 {
+			s.pass(time.Second)
+			if second%10 == 0 {
 				s.comeAndGo(wall, second%120 == 0)
 			}
 		}

@@ -56,7 +56,8 @@ func (p page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		refuse(w, control.NotFound("", "%s %s: no such request", r.Method, r.URL.Path))
 		return
 	}
-	h, content := w.Header(), f.plain
+	h := w.Header()
+	content := f.plain
 	h.Set("Content-Type", f.media)
 	h.Set("Cache-Control", "no-cache")
 	h.Set("ETag", f.etag)

@@ -66,7 +66,8 @@ func (c *Console) proxy() http.Handler {
 // and only the user that the console has authenticated.
 func onBehalf(p *httputil.ProxyRequest) {
 	p.SetURL(&url.URL{Scheme: "http", Host: "director"})
-	caller, h := control.CallerOf(p.In.Context()), http.Header{}
+	caller := control.CallerOf(p.In.Context())
+	h := http.Header{}
 	h.Set(control.HeaderUser, url.PathEscape(caller.Name))
 	h.Set(control.HeaderFrom, url.PathEscape(caller.From))
 	h.Set(control.HeaderRole, caller.Role.String())
@@ -75,7 +76,8 @@ func onBehalf(p *httputil.ProxyRequest) {
 			h[name] = p.In.Header[name]
 		}
 	}
-	p.Out.Header, p.Out.Trailer = h, nil
+	p.Out.Header = h
+	p.Out.Trailer = nil
 }
 
 func unreachable(err error) *control.Error {

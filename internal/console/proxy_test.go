@@ -41,7 +41,8 @@ func TestAClosedDirectorIsExplained(t *testing.T) {
 	t.Parallel()
 	me, err := user.Current()
 	must.NoError(t, err)
-	if e := unreachable(fs.ErrPermission); e.Code != "director_closed" || !strings.Contains(e.Message, `"api_user `+me.Username+` administer delegate"`) {
+	e := unreachable(fs.ErrPermission)
+	if e.Code != "director_closed" || !strings.Contains(e.Message, `"api_user `+me.Username+` administer delegate"`) {
 		t.Errorf("%s: %s", e.Code, e.Message)
 	}
 }

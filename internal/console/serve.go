@@ -74,7 +74,8 @@ func (c *Console) server() *http.Server {
 			return context.WithValue(ctx, connKey{}, tcpOf(conn))
 		},
 		ConnState: func(conn net.Conn, state http.ConnState) {
-			if tcp := tcpOf(conn); state == http.StateClosed {
+			tcp := tcpOf(conn)
+			if state == http.StateClosed {
 				c.connections.closed(tcp)
 			} else if state == http.StateNew && (c.onVIP(tcp) || !c.connections.admit(tcp)) {
 				tcp.Close()

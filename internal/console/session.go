@@ -46,7 +46,9 @@ func (c *Console) alive(s *session) bool {
 // startSession creates a login session for the user and sets the browser's cookies. It ends the browser's previous session,
 // so that a session cookie from before the login is no longer valid.
 func (c *Console) startSession(v *visit, user string, password passwordHash, previous Use) {
-	secret, now, old := rand.Text(), c.now(), v.sessionID()
+	secret := rand.Text()
+	now := c.now()
+	old := v.sessionID()
 	c.sessions.end(func(s *session) bool { return s.ID == old })
 	c.sessions.add(&session{password: passwordMark(password), previous: previous, Session: Session{
 		ID: digest(secret), User: user, From: v.from.String(), Agent: fmt.Sprintf("%.200s", v.r.UserAgent()), Started: now, Active: now,

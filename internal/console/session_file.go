@@ -48,7 +48,9 @@ type sessionFile struct {
 
 // load reads the sessions of the previous console. A file that can't be used costs only a login.
 func (t *sessions) load(path string, log *slog.Logger) {
-	t.file.path, t.file.log, t.byID = path, log, map[string]*session{}
+	t.file.path = path
+	t.file.log = log
+	t.byID = map[string]*session{}
 	var stored storedSessions
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -79,7 +81,8 @@ func (t *sessions) save() {
 	if err == nil {
 		err = atomicfile.Write(f.path, text, 0o600)
 	}
-	if f.saved = text; err != nil {
+	f.saved = text
+	if err != nil {
 		f.log.Warn("can't save the sessions: after a restart, users must log in again", "error", errors.Join(err, os.Remove(f.path)))
 	}
 }

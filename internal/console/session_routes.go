@@ -45,7 +45,8 @@ func (c *Console) logOut(ctx context.Context, none control.None) (control.None, 
 }
 
 func (c *Console) listSessions(ctx context.Context, _ control.None) ([]Session, error) {
-	list, own := c.sessions.list(func(s *session) bool { return c.visible(ctx, s) }), visitOf(ctx).sessionID()
+	list := c.sessions.list(func(s *session) bool { return c.visible(ctx, s) })
+	own := visitOf(ctx).sessionID()
 	for i := range list {
 		list[i].Current = list[i].ID == own
 	}

@@ -15,7 +15,8 @@ import (
 func TestSessionCookie(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	admin, copied := s.admin(), s.browser()
+	admin := s.admin()
+	copied := s.browser()
 	cookie, attributes, _ := strings.Cut(admin.last.Header.Get("Set-Cookie"), "; ")
 	equal(t, "cookie", "__Host- Path=/; HttpOnly; Secure; SameSite=Strict", cookie[:7]+" "+attributes)
 	copied.header = http.Header{"Cookie": {cookie}}
@@ -30,7 +31,8 @@ func TestSessionExpires(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	admin := s.admin()
-	idle, wall := admin.add("idle", control.Operator), admin.add("wall", control.Reader)
+	idle := admin.add("idle", control.Operator)
+	wall := admin.add("wall", control.Reader)
 	for minutes := 20; minutes < 12*60; minutes += 20 {
 		s.pass(20 * time.Minute)
 		admin.want("ok", "POST /console/touch", nil)
@@ -47,7 +49,8 @@ func TestSessionsOfOthers(t *testing.T) {
 	s := newSite(t)
 	admin := s.admin()
 	id := get[[]Session](admin, "GET /console/sessions", nil)[0].ID
-	first, second := admin.add("ops", control.Operator), s.browser().logIn("ok", "ops", password)
+	first := admin.add("ops", control.Operator)
+	second := s.browser().logIn("ok", "ops", password)
 	equal(t, "the operator's list", 2, len(get[[]Session](first, "GET /console/sessions", nil)))
 	equal(t, "the administrator's list", 3, len(get[[]Session](admin, "GET /console/sessions", nil)))
 	first.want("not_found", "DELETE /console/sessions?id="+id, nil).want("ok", "DELETE /console/sessions/others", nil).reads("ok")
@@ -87,7 +90,8 @@ func TestStreamEndsWithItsSession(t *testing.T) {
 
 func TestTwoConsolesOnOneHost(t *testing.T) {
 	t.Parallel()
-	first, other := newSite(t).admin(), newSite(t)
+	first := newSite(t).admin()
+	other := newSite(t)
 	second := other.browser()
 	second.Jar = first.Jar
 	second.want("ok", "POST /console/setup", Setup{other.setupInfo().Token, "admin", password}).reads("ok")
@@ -103,7 +107,10 @@ func TestSessionsOutliveTheConsole(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	admin := s.admin()
-	wall, gone, reset, idle := admin.add("wall", control.Reader), s.browser(), admin.add("reset", control.Reader), admin.add("idle", control.Operator)
+	wall := admin.add("wall", control.Reader)
+	gone := s.browser()
+	reset := admin.add("reset", control.Reader)
+	idle := admin.add("idle", control.Operator)
 	secret := gone.logIn("ok", "wall", password).last.Cookies()[0].Value
 	equal(t, "the cookie is stored", false, strings.Contains(s.text("sessions.json"), secret))
 	gone.want("ok", "POST /console/logout", nil)
@@ -145,7 +152,9 @@ func TestOneSessionTooManyEndsTheIdlest(t *testing.T) {
 	s := newStillSite(t)
 	admin := s.admin()
 	s.pass(time.Second)
-	oldest, idlest, script := admin.add("wall", control.Reader), s.browser(), s.browser()
+	oldest := admin.add("wall", control.Reader)
+	idlest := s.browser()
+	script := s.browser()
 	s.pass(time.Second)
 	idlest.logIn("ok", "wall", password)
 	s.pass(time.Second)

@@ -27,7 +27,8 @@ func (s *setup) current(now time.Time) (string, time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !now.Before(s.expires) {
-		s.token, s.expires = typedSecret(), now.Add(setupLife)
+		s.token = typedSecret()
+		s.expires = now.Add(setupLife)
 	}
 	return s.token, s.expires
 }

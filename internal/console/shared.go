@@ -76,7 +76,8 @@ func (l *link) fetch(ctx context.Context, q status.AccountsQuery) (*sharedAccoun
 	if got.Data == "" {
 		return s, nil
 	}
-	if err := json.Unmarshal([]byte(got.Data), s); s.Format > sharedFormat {
+	err := json.Unmarshal([]byte(got.Data), s)
+	if s.Format > sharedFormat {
 		return nil, errors.New("the shared accounts are from a newer Drover")
 	} else if err != nil || s.ID == "" || len(s.Users) == 0 || s.Tokens == nil {
 		return nil, errors.New("the shared accounts are damaged")
@@ -90,7 +91,9 @@ func (l *link) put(ctx context.Context, s *sharedAccounts, next *accounts) error
 		entry := sharedChange{s.logged() + 1, control.CallerOf(ctx), s.director, what}
 		s.Log = append(s.Log[max(0, len(s.Log)-keptChanges+1):], entry)
 	}
-	s.Users, s.Tokens, s.Factors = next.Users, next.Tokens, next.Factors
+	s.Users = next.Users
+	s.Tokens = next.Tokens
+	s.Factors = next.Factors
 	data, err := json.Marshal(s)
 	if err != nil {
 		return err
@@ -198,14 +201,16 @@ func (c *Console) syncShared(ctx context.Context) error {
 	}
 	if s.version != c.link.known && s.ID != "" && (s.ID == own.Shared.ID || len(own.Users) == 0) {
 		if s.logged() < own.Shared.Logged { // the director's copy may lag behind this console's own change
-			if s, err = c.link.fetch(ctx, status.AccountsQuery{Fresh: true}); err != nil || s.ID != own.Shared.ID {
+			s, err = c.link.fetch(ctx, status.AccountsQuery{Fresh: true})
+			if err != nil || s.ID != own.Shared.ID {
 				return err
 			}
 		}
 		c.adopt(s)
 	}
 	c.link.known = s.version
-	if c.link.owed = c.codeUsed.Swap(false) || c.link.owed; !c.link.owed || own.Shared.ID == "" {
+	c.link.owed = c.codeUsed.Swap(false) || c.link.owed
+	if !c.link.owed || own.Shared.ID == "" {
 		return nil
 	}
 	return c.changeShared(ctx, func(*accounts) error { return nil })

@@ -17,7 +17,8 @@ import (
 // replaceBy replaces the users and tokens with the shared ones, but keeps what logins have noted here. It reports
 // whether a code was used here that the shared accounts still accept.
 func (a *accounts) replaceBy(s *sharedAccounts) (owed bool) {
-	users, tokens := maps.Clone(s.Users), maps.Clone(s.Tokens)
+	users := maps.Clone(s.Users)
+	tokens := maps.Clone(s.Tokens)
 	for name, u := range users {
 		own := a.Users[name]
 		if own.LastLogin.Time.After(u.LastLogin.Time) {
@@ -40,7 +41,10 @@ func (a *accounts) replaceBy(s *sharedAccounts) (owed bool) {
 			tokens[key] = t
 		}
 	}
-	a.Users, a.Tokens, a.Factors, a.Shared = users, tokens, factors, sharing{s.ID, s.logged()}
+	a.Users = users
+	a.Tokens = tokens
+	a.Factors = factors
+	a.Shared = sharing{s.ID, s.logged()}
 	return owed
 }
 
@@ -51,7 +55,8 @@ func (f *secondFactor) markUsed(own secondFactor) bool {
 	}
 	unused := slices.DeleteFunc(slices.Clone(f.Recovery), func(code string) bool { return !slices.Contains(own.Recovery, code) })
 	changed := own.LastStep > f.LastStep || len(unused) < len(f.Recovery)
-	f.LastStep, f.Recovery = max(f.LastStep, own.LastStep), unused
+	f.LastStep = max(f.LastStep, own.LastStep)
+	f.Recovery = unused
 	return changed
 }
 
@@ -142,7 +147,8 @@ func (c *Console) share(ctx context.Context, in ShareRequest) (list []SharedAcco
 			own = c.store.read()
 		}
 		var next *accounts
-		if next, list = merge(s, own); max(len(next.Users), len(next.Tokens)) > maxAccounts {
+		next, list = merge(s, own)
+		if max(len(next.Users), len(next.Tokens)) > maxAccounts {
 			return control.Conflict("together there would be over %d users or tokens: remove some first", maxAccounts)
 		}
 		if in.DryRun {
@@ -162,12 +168,15 @@ func (c *Console) share(ctx context.Context, in ShareRequest) (list []SharedAcco
 func merge(s *sharedAccounts, own *accounts) (next *accounts, list []SharedAccount) {
 	next = &accounts{Users: maps.Clone(s.Users), Tokens: maps.Clone(s.Tokens), Members: own.Members, Factors: cloneMap(own.Factors)}
 	maps.Copy(next.Factors, s.Factors) // an ID is one person, so the cluster's factor wins
-	names, from := map[string]string{}, map[string]SharedAccount{}
+	names := map[string]string{}
+	from := map[string]SharedAccount{}
 	for _, name := range slices.Sorted(maps.Keys(own.Users)) {
-		u, to := own.Users[name], name
+		u := own.Users[name]
+		to := name
 		for other, known := range s.Users {
 			if known.Password == u.Password { // the salt is random, so this is the same account
-				names[name], from["user "+other] = other, SharedAccount{From: "both"}
+				names[name] = other
+				from["user "+other] = SharedAccount{From: "both"}
 			}
 		}
 		if names[name] != "" {
@@ -176,7 +185,9 @@ func merge(s *sharedAccounts, own *accounts) (next *accounts, list []SharedAccou
 		if _, taken := s.Users[name]; taken {
 			to = freeName(name, s.director, func(n string) bool { return next.Users[n].Role != 0 || own.Users[n].Role != 0 })
 		}
-		next.Users[to], names[name], from["user "+to] = u, to, SharedAccount{From: "here", Was: name}
+		next.Users[to] = u
+		names[name] = to
+		from["user "+to] = SharedAccount{From: "here", Was: name}
 	}
 	for key, t := range own.Tokens {
 		if known, ok := s.Tokens[key]; ok {
@@ -185,21 +196,26 @@ func merge(s *sharedAccounts, own *accounts) (next *accounts, list []SharedAccou
 		}
 		was := t.Name
 		if t.ByID == "" {
-			if t.By = names[t.By]; t.Role > next.Users[t.By].Role { // its creator has lost that role in the cluster
+			t.By = names[t.By]
+			if t.Role > next.Users[t.By].Role { // its creator has lost that role in the cluster
 				continue
 			}
 		}
 		if next.tokenKey(was) != "" {
 			t.Name = freeName(was, s.director, func(n string) bool { return next.tokenKey(n) != "" || own.tokenKey(n) != "" })
 		}
-		next.Tokens[key], from["token "+t.Name] = t, SharedAccount{From: "here", Was: was}
+		next.Tokens[key] = t
+		from["token "+t.Name] = SharedAccount{From: "here", Was: was}
 	}
 	add := func(kind, name string, role control.Role) {
 		a, known := from[kind+" "+name]
 		if !known {
 			a.From = "cluster"
 		}
-		if a.Kind, a.Name, a.Role = kind, name, role; a.Was == name {
+		a.Kind = kind
+		a.Name = name
+		a.Role = role
+		if a.Was == name {
 			a.Was = ""
 		}
 		list = append(list, a)

@@ -63,7 +63,9 @@ func TestUsedCodesStayUsed(t *testing.T) {
 
 func TestSharingKeepsWhatLoginsHaveNoted(t *testing.T) {
 	t.Parallel()
-	early, late, changed := Use{time.Unix(1, 0), "a"}, Use{time.Unix(2, 0), "b"}, passwordHash{Salt: "new"}
+	early := Use{time.Unix(1, 0), "a"}
+	late := Use{time.Unix(2, 0), "b"}
+	changed := passwordHash{Salt: "new"}
 	a := accounts{
 		Users:  map[string]account{"here": {LastLogin: late, rescue: "x"}, "there": {LastLogin: early, rescue: "x"}},
 		Tokens: map[string]Token{"here": {LastUsed: late}, "there": {LastUsed: early}},

@@ -57,7 +57,8 @@ func (d *document) routes(director string) []control.Route {
 // twoConsoles returns the administrators admin on lb1 and bob on lb2, whose consoles share their accounts.
 func twoConsoles(t *testing.T) (d *document, admin, bob *browser) {
 	d = &document{beforePut: make(chan func(), 1)}
-	a, b := newStillSite(t, d.routes("lb1")...), newStillSite(t, d.routes("lb2")...)
+	a := newStillSite(t, d.routes("lb1")...)
+	b := newStillSite(t, d.routes("lb2")...)
 	admin = a.admin().want("ok", "POST /console/users", NewUser{"bob", control.Administrator, password})
 	_, err := NewShell(a.folder).Share(t.Context(), ShareRequest{})
 	must.NoError(t, err)

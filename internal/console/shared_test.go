@@ -40,7 +40,8 @@ func (s *site) learns(what string, holds func(*accounts) bool) {
 
 func TestConsolesShareAccounts(t *testing.T) {
 	t.Parallel()
-	c, ctx := clustertest.New(t), t.Context()
+	c := clustertest.New(t)
+	ctx := t.Context()
 	a, _ := siteIn(t, c, "lb1")
 	b, link := siteIn(t, c, "lb2")
 	adminA, adminB := a.admin(), b.admin()

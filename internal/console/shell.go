@@ -72,7 +72,8 @@ func (c *Console) reset(ctx context.Context, in Reset) (string, error) {
 	control.Did(ctx, "reset the password of %s", in.User)
 	c.limits.forgive(budget{perCode, in.User})
 	return password, c.change(ctx, editUser(in.User, func(u *account) error {
-		u.Password, u.rescue = hash, digest(password)
+		u.Password = hash
+		u.rescue = digest(password)
 		if in.TOTP {
 			u.TOTP = secondFactor{}
 		}

@@ -105,14 +105,18 @@ func (s *site) start() {
 	})
 	must.NoError(s.t, err)
 	began := time.Now()
-	c.now, c.cost = func() time.Time { return began.Add(time.Duration(s.elapsed.Load())) }, cost{1, 8}
-	c.strangers.freeMemory, c.known.freeMemory = func() {}, func() {}
+	c.now = func() time.Time { return began.Add(time.Duration(s.elapsed.Load())) }
+	c.cost = cost{1, 8}
+	c.strangers.freeMemory = func() {}
+	c.known.freeMemory = func() {}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.NoError(s.t, err)
 	ctx, cancel := context.WithCancel(s.t.Context())
 	done := make(chan error)
 	go func() { done <- s.serve(c, ctx, l) }()
-	s.Console, s.host, s.stop = c, l.Addr().String(), sync.OnceFunc(func() {
+	s.Console = c
+	s.host = l.Addr().String()
+	s.stop = sync.OnceFunc(func() {
 		cancel()
 		must.NoError(s.t, <-done)
 		log.Close()

@@ -80,10 +80,13 @@ func openStore(path string) (*store, error) {
 		a = accounts{Format: accountsFormat, Users: map[string]account{}, Tokens: map[string]Token{}}
 	} else if err != nil {
 		return nil, err
-	} else if err := json.Unmarshal(text, &a); a.Format > accountsFormat {
-		return nil, fmt.Errorf("%s is from a newer Drover: upgrade again, or move the file away", path)
-	} else if err != nil || a.Format < 1 || len(a.Users) == 0 || a.Tokens == nil {
-		return nil, fmt.Errorf("%s is damaged: restore it, or move it away to set the console up again", path)
+	} else {
+		err := json.Unmarshal(text, &a)
+		if a.Format > accountsFormat {
+			return nil, fmt.Errorf("%s is from a newer Drover: upgrade again, or move the file away", path)
+		} else if err != nil || a.Format < 1 || len(a.Users) == 0 || a.Tokens == nil {
+			return nil, fmt.Errorf("%s is damaged: restore it, or move it away to set the console up again", path)
+		}
 	}
 	s := &store{path: path}
 	s.current.Store(&a)

@@ -35,7 +35,8 @@ func TestUnusableAccounts(t *testing.T) {
 	s.stop()
 	for text, want := range map[string]string{"": "damaged", "null": "damaged", `{"format":1}`: "damaged", `{"format":2,"users":[]}`: "newer Drover"} {
 		must.NoError(t, os.WriteFile(s.file("accounts.json"), []byte(text), 0o600))
-		if _, err := Open(s.options); !strings.Contains(fmt.Sprint(err), want) || s.text("accounts.json") != text {
+		_, err := Open(s.options)
+		if !strings.Contains(fmt.Sprint(err), want) || s.text("accounts.json") != text {
 			t.Errorf("%q: got %v, want %q and the file unchanged", text, err, want)
 		}
 	}

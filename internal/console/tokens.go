@@ -49,7 +49,9 @@ type Token struct {
 }
 
 func (c *Console) tokenCaller(v *visit, secret string) (none control.Caller, _ *control.Error) {
-	key, now, path := digest(secret), c.now(), v.r.URL.EscapedPath()
+	key := digest(secret)
+	now := c.now()
+	path := v.r.URL.EscapedPath()
 	t, ok := c.store.read().Tokens[key]
 	switch {
 	case !ok:

@@ -96,7 +96,8 @@ type TOTPOn struct {
 
 func (c *Console) enableTOTP(ctx context.Context, in TOTPOn) (codes []string, err error) {
 	var f secondFactor
-	own, name := visitOf(ctx).sessionID(), control.CallerOf(ctx).Name
+	own := visitOf(ctx).sessionID()
+	name := control.CallerOf(ctx).Name
 	c.sessions.with(own, func(s *session) { f.Key = s.totpKey })
 	if f.Key == "" {
 		return nil, control.Conflict("get a key for your authenticator app first")
@@ -106,7 +107,8 @@ func (c *Console) enableTOTP(ctx context.Context, in TOTPOn) (codes []string, er
 	}
 	for range recoveryCodes {
 		code := typedSecret()
-		codes, f.Recovery = append(codes, code), append(f.Recovery, digest(normalize(code)))
+		codes = append(codes, code)
+		f.Recovery = append(f.Recovery, digest(normalize(code)))
 	}
 	if err := c.editSelf(ctx, in.Password, func(u *account) error { u.TOTP = f; return nil }); err != nil {
 		return nil, err

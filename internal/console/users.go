@@ -144,7 +144,8 @@ func (c *Console) changeUser(ctx context.Context, in UserChange) (none control.N
 			u.TOTP = secondFactor{}
 		}
 		before := u.Role
-		u.Role, u.Password = cmp.Or(in.Role, u.Role), cmp.Or(hash, u.Password)
+		u.Role = cmp.Or(in.Role, u.Role)
+		u.Password = cmp.Or(hash, u.Password)
 		control.Did(ctx, "changed the user %s: role %s (was %s)%s", in.Name, u.Role, before, more)
 		return cmp.Or(notSelf(ctx, in.Name), checkRole(u.Role))
 	}))

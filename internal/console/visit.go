@@ -91,7 +91,8 @@ func (c *Console) state(ctx context.Context, _ control.None) (State, error) {
 	state := State{Host: c.options.Name, NeedsSetup: c.store.empty(), Directory: c.directory.On(), Kerberos: c.directory.Kerberos()}
 	c.sessions.with(visitOf(ctx).sessionID(), func(s *session) {
 		if c.alive(s) {
-			state.User, state.Previous = new(c.store.user(s.User).public(s.User)), s.previous
+			state.User = new(c.store.user(s.User).public(s.User))
+			state.Previous = s.previous
 		}
 	})
 	return state, nil

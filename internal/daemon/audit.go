@@ -22,7 +22,9 @@ func (d *Daemon) recorder() func(control.Change) {
 			e.Message += ": " + c.Reason
 		}
 		if err != nil {
-			e.State, e.Level, e.Message = "UNAUDITED", slog.LevelError, e.Message+", but the audit file can't be written: "+err.Error()
+			e.State = "UNAUDITED"
+			e.Level = slog.LevelError
+			e.Message = e.Message + ", but the audit file can't be written: " + err.Error()
 		}
 		d.emit("agent", e)
 	}

@@ -25,7 +25,8 @@ func TestAgentAudit(t *testing.T) {
 			t.Errorf("%s: %+v, %v", log.Path, trail, err)
 		}
 	}
-	if events := d.Events(t.Context(), 0, false); len(events) != 1 || events[0].Message != "root (pid 7) did it: why not" {
+	events := d.Events(t.Context(), 0, false)
+	if len(events) != 1 || events[0].Message != "root (pid 7) did it: why not" {
 		t.Errorf("events: %+v", events)
 	}
 }

@@ -149,7 +149,8 @@ func (d *Daemon) report(findings []syntax.Finding) {
 	for _, f := range findings {
 		e := Event{State: "WRONG", Level: slog.LevelError, Message: f.String()}
 		if f.Advice {
-			e.State, e.Level = "DOUBTFUL", slog.LevelWarn
+			e.State = "DOUBTFUL"
+			e.Level = slog.LevelWarn
 		}
 		d.emit("agent", e)
 	}

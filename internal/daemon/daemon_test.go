@@ -257,7 +257,8 @@ func TestNotify(t *testing.T) {
 	for text, deadline := "", time.Now().Add(time.Minute); !strings.Contains(text, `"message":"fire; rm"`); {
 		time.Sleep(100 * time.Millisecond)
 		read, err := os.ReadFile(heard)
-		if text = string(read); err != nil || strings.Contains(text, "special") || time.Now().After(deadline) {
+		text = string(read)
+		if err != nil || strings.Contains(text, "special") || time.Now().After(deadline) {
 			t.Fatalf("it heard %q, %v", text, err)
 		}
 	}
@@ -275,7 +276,8 @@ func TestWarnings(t *testing.T) {
 				t.Error(err)
 			}
 			want := r.file + ":3: size: it is given twice, so line 2 is ignored: remove one of them"
-			if s := r.Snapshot(); len(s.Findings) > 0 || !cmp.Equal(s.Warnings, []string{want}) || s.RetentionInDoubt {
+			s := r.Snapshot()
+			if len(s.Findings) > 0 || !cmp.Equal(s.Warnings, []string{want}) || s.RetentionInDoubt {
 				t.Errorf("errors %q, warnings %q", s.Findings, s.Warnings)
 			}
 			var logged []string

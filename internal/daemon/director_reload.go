@@ -29,11 +29,15 @@ func (d *Director) Reload(ctx context.Context, cause status.Cause) error {
 	err := d.inTurn(context.WithoutCancel(ctx), func() {
 		e := status.Event{Kind: status.KindReload, By: cause.By, From: cause.From, Reason: cause.Reason}
 		if refusal == nil {
-			e.State, e.Message = "DONE", d.use(c, began)
+			e.State = "DONE"
+			e.Message = d.use(c, began)
 		} else {
 			d.reloaded.Rejected++
-			d.reloaded.At, d.reloaded.Error = began, refusal.Error()
-			e.State, e.Level, e.Reason = "REFUSED", slog.LevelError, refusal.Error()
+			d.reloaded.At = began
+			d.reloaded.Error = refusal.Error()
+			e.State = "REFUSED"
+			e.Level = slog.LevelError
+			e.Reason = refusal.Error()
 			e.Message = "The new configuration is refused, the old one stays in force"
 		}
 		d.Emit(e)

@@ -15,7 +15,9 @@ const directorEvents = 4096
 func (d *Director) Snapshot(ctx context.Context) (*status.Snapshot, error) {
 	s := &status.Snapshot{Started: d.started}
 	err := d.inTurn(ctx, func() {
-		s.Config, s.Router, s.Reload = d.config.File, d.config.Global.RouterID, d.reloaded
+		s.Config = d.config.File
+		s.Router = d.config.Global.RouterID
+		s.Reload = d.reloaded
 		s.KeyFiles = d.config.KeyFiles()
 		for _, p := range d.vital {
 			if fill, ok := p.Status().(status.Section); ok {

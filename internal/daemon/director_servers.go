@@ -19,7 +19,8 @@ type ServerSetter interface{ SetServers(*config.Config) }
 
 // adopt makes file, with the found servers, the configuration in effect, and returns that.
 func (d *Director) adopt(file *config.Config) *config.Config {
-	d.file, d.config = file, file
+	d.file = file
+	d.config = file
 	for _, f := range partsThatAre[Finder](d) {
 		d.config = f.WithFound(d.config)
 	}

@@ -157,7 +157,8 @@ func TestDirectorSurvivesParts(t *testing.T) {
 func TestDirectorEndsWithVitalPart(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, failure := newStage(), errors.New("broken")
+		s := newStage()
+		failure := errors.New("broken")
 		AddVital(s.Director, s.part("sync")).run = func(context.Context) error { return failure }
 		AddVital(s.Director, s.part("vrrp"))
 		if err := s.Run(t.Context()); !errors.Is(err, failure) {
@@ -171,7 +172,8 @@ func TestDirectorEndsWithVitalPart(t *testing.T) {
 func TestDirectorWatchdog(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, answers := newStage(), make(chan any)
+		s := newStage()
+		answers := make(chan any)
 		watchdog := s.options.Supervisor
 		watchdog.every = time.Second
 		AddVital(s.Director, s.part("pools")).status = func() any { return <-answers }

@@ -48,6 +48,8 @@ func (r *runner) markFailure(s *PartStatus) {
 		}
 	}
 	if failure != nil && s.State == "running" {
-		s.State, s.Error, s.Since = "failed", failure.Reason, failure.Since
+		s.State = "failed"
+		s.Error = failure.Reason
+		s.Since = failure.Since
 	}
 }

@@ -92,7 +92,8 @@ func TestMetricsPortTaken(t *testing.T) {
 			t.Errorf("the agent ended with %v", err)
 		}
 	}()
-	if events := r.Events(ctx, 0, true); len(events) == 0 || !strings.Contains(events[0].Message, "address already in use") {
+	events := r.Events(ctx, 0, true)
+	if len(events) == 0 || !strings.Contains(events[0].Message, "address already in use") {
 		t.Fatalf("events: %+v", events)
 	}
 	await := func(what string, ok func() bool) {

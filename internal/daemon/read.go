@@ -62,7 +62,9 @@ func read(kinds []Kind, file string, o syntax.Options) (map[string]block, []synt
 	var names []string
 	for _, k := range kinds {
 		b, found := k.blockOf(statements)
-		blocks[k.Name], findings, names = b, append(findings, found...), append(names, k.names()...)
+		blocks[k.Name] = b
+		findings = append(findings, found...)
+		names = append(names, k.names()...)
 	}
 	for _, s := range statements {
 		if !slices.Contains(names, s.Keyword()) {

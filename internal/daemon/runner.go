@@ -48,7 +48,9 @@ func newRunner(kind Kind, p part, emit func(Event)) *runner {
 func (r *runner) become(state string, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.state, r.err, r.since = state, "", time.Now()
+	r.state = state
+	r.err = ""
+	r.since = time.Now()
 	if err != nil {
 		r.err = err.Error()
 	}
@@ -175,7 +177,8 @@ func (r *runner) ask() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	close(r.asking)
-	if r.asking = nil; ok {
+	r.asking = nil
+	if ok {
 		r.last = answer
 	}
 }

@@ -101,7 +101,8 @@ func (r *Run) inspect(ctx context.Context, o Options) (err error) {
 }
 
 func (r *Run) survey(ctx context.Context, d *host.Dialer, o Options) (err error) {
-	if r.contacts, err = dial(ctx, d, r.Site.Machines); errors.Is(err, host.ErrConnection) {
+	r.contacts, err = dial(ctx, d, r.Site.Machines)
+	if errors.Is(err, host.ErrConnection) {
 		return fmt.Errorf("%w\nIf a machine is gone for good, delete its line", err)
 	} else if err != nil {
 		return err
@@ -114,7 +115,8 @@ func (r *Run) survey(ctx context.Context, d *host.Dialer, o Options) (err error)
 	if err := look(ctx, r.contacts); err != nil {
 		return err
 	}
-	r.before, r.Site.Machines = latest(r.contacts), name(r.contacts)
+	r.before = latest(r.contacts)
+	r.Site.Machines = name(r.contacts)
 	r.before = findMoved(r.Site, r.before, r.contacts)
 	placeBackups(&r.Site, r.before)
 	if err := r.Site.Validate(); err != nil {
@@ -135,7 +137,8 @@ func (r *Run) lock(ctx context.Context, waiting func(string)) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", c.Label(), err)
 		}
-		r.unlocks, locked = append(r.unlocks, unlock), append(locked, c.Destination())
+		r.unlocks = append(r.unlocks, unlock)
+		locked = append(locked, c.Destination())
 	}
 	return nil
 }
@@ -216,7 +219,8 @@ func (r *Run) makePlan(install, upgrade []plan.Task) error {
 		r.Findings = append(r.Findings, survey.Finding{Check: "keep", Text: path + " stays as it is. Make changes of the site in it yourself."})
 	}
 	r.Findings = append(r.Findings, r.notes()...)
-	r.pages, r.last = proof.Pages(r.Site, r.Facts), proof.Health(r.Site, r.Facts)
+	r.pages = proof.Pages(r.Site, r.Facts)
+	r.last = proof.Health(r.Site, r.Facts)
 	return nil
 }
 

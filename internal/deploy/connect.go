@@ -31,7 +31,8 @@ func dial(ctx context.Context, d *host.Dialer, machines []site.Machine) ([]*cont
 	contacts := make([]*contact, len(machines))
 	return contacts, plan.Each(machines, func(i int, m site.Machine) error {
 		h, err := d.Dial(ctx, m.Destination())
-		if contacts[i] = (&contact{Machine: m, host: h, err: err}); errors.Is(err, host.ErrConnection) {
+		contacts[i] = (&contact{Machine: m, host: h, err: err})
+		if errors.Is(err, host.ErrConnection) {
 			command := []string{"ssh", m.Destination()}
 			if d.ConfigFile != "" {
 				command = slices.Insert(command, 1, "-F", d.ConfigFile)
@@ -117,7 +118,8 @@ func name(contacts []*contact) []site.Machine {
 		}) {
 			name = fmt.Sprintf("%.58s-%d", name, c.Address.As4()[3])
 		}
-		c.Name, machines[i].Name = name, name
+		c.Name = name
+		machines[i].Name = name
 	}
 	return machines
 }

@@ -23,7 +23,8 @@ func address(host int) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, by
 
 // running returns a site with the machines rs11, rs12 and so on, and their facts after a complete run.
 func running(hosts ...int) (site.Site, survey.Machines) {
-	s, facts := site.Site{VIP: address(100), App: site.WordPress, Serial: 2}, survey.Machines{}
+	s := site.Site{VIP: address(100), App: site.WordPress, Serial: 2}
+	facts := survey.Machines{}
 	for _, host := range hosts {
 		s.Machines = append(s.Machines, site.Machine{Address: address(host), Name: fmt.Sprint("rs", host), Roles: []site.Role{site.Web, site.Database}})
 	}
@@ -63,7 +64,8 @@ func TestCheckHistory(t *testing.T) {
 		s, facts := running(11, 12)
 		before := *facts["rs11"].Applied
 		change(&s, &before, facts)
-		if got := checkHistory(s, before, facts); (len(got) == 0) != (want == "") || !strings.Contains(fmt.Sprint(got), want) {
+		got := checkHistory(s, before, facts)
+		if (len(got) == 0) != (want == "") || !strings.Contains(fmt.Sprint(got), want) {
 			t.Errorf("got %v, want %q", got, want)
 		}
 	}
@@ -74,7 +76,8 @@ func TestBackupsStayInPlace(t *testing.T) {
 	before.Machines[2].Roles = []site.Role{site.Backup}
 	for want, hosts := range map[string][]int{"rs13": {11, 12, 13, 14}, "rs12": {11, 12}} {
 		s, _ := running(hosts...)
-		if placeBackups(&s, before); s.With(site.Backup)[0].Name != want {
+		placeBackups(&s, before)
+		if s.With(site.Backup)[0].Name != want {
 			t.Errorf("%v: %v store the backups, want %s", hosts, s.With(site.Backup), want)
 		}
 	}
@@ -113,7 +116,8 @@ func TestNeedsInstall(t *testing.T) {
 }
 
 func TestSources(t *testing.T) {
-	program, deb := filepath.Join(t.TempDir(), "drover"), filepath.Join(t.TempDir(), "drover_0.4.0_arm64.deb")
+	program := filepath.Join(t.TempDir(), "drover")
+	deb := filepath.Join(t.TempDir(), "drover_0.4.0_arm64.deb")
 	for _, file := range []string{program, deb} {
 		must.NoError(t, os.WriteFile(file, []byte(file), 0o644))
 	}
@@ -168,7 +172,9 @@ func TestFindMoved(t *testing.T) {
 	} {
 		s, facts := running(11, 12)
 		before, _ := running(11, 12)
-		s.Machines[0].Address, s.Machines[1].Address, before.Machines[0].Address = address(21), address(c.other), address(c.last)
+		s.Machines[0].Address = address(21)
+		s.Machines[1].Address = address(c.other)
+		before.Machines[0].Address = address(c.last)
 		m := &contact{Machine: s.Machines[0], facts: facts["rs11"]}
 		m.facts.Drover.Member = c.member
 		before = findMoved(s, before, []*contact{m})

@@ -60,7 +60,8 @@ func (r *Run) change(ctx context.Context) error {
 		return err
 	}
 	err := r.engine.Try(ctx, slices.Concat(r.work, r.pages))
-	if undo, ok := errors.AsType[*plan.UndoError](err); ok && undo.Failed == nil && recipe.SameMachines(r.Site, r.Facts) {
+	undo, ok := errors.AsType[*plan.UndoError](err)
+	if ok && undo.Failed == nil && recipe.SameMachines(r.Site, r.Facts) {
 		undo.Failed = r.everywhere(ctx, "forget the failed run", "rm -f "+plan.State+"/pending.json")
 	}
 	if err != nil {

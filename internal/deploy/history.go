@@ -105,7 +105,8 @@ func findLeaving(ctx context.Context, d *host.Dialer, s, before site.Site, facts
 			return nil
 		}
 		if f, err := survey.Take(ctx, h, plan.State); err == nil && f.Holds(c.Address) && recordOf(f) != nil && recordOf(f).VIP == s.VIP {
-			c.host, c.facts = h, f
+			c.host = h
+			c.facts = f
 		}
 		return nil
 	})

@@ -157,10 +157,12 @@ func (c *contact) findAddress(vip netip.Addr) error {
 			far = address
 		}
 	}
-	if c.Address = cmp.Or(near, far, typed); !c.Address.Is4() {
+	c.Address = cmp.Or(near, far, typed)
+	if !c.Address.Is4() {
 		return fmt.Errorf("%s: found no IPv4 address; is iproute2 installed there?", c.SSH)
 	}
-	if c.facts.Locate(c.Address); c.SSH == c.Address.String() {
+	c.facts.Locate(c.Address)
+	if c.SSH == c.Address.String() {
 		c.SSH = ""
 	}
 	return nil

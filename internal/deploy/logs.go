@@ -41,7 +41,8 @@ func (v *Session) Logs(ctx context.Context, kind string, on []string, lines uint
 	if err != nil {
 		return err
 	}
-	script, mu := fmt.Sprintf("lines=%d\n%s%s\n", lines, logFunctions, logs[kind]), new(sync.Mutex)
+	script := fmt.Sprintf("lines=%d\n%s%s\n", lines, logFunctions, logs[kind])
+	mu := new(sync.Mutex)
 	read := func(c *contact, script string, stdin io.Reader) error {
 		status, err := v.stream(ctx, c, script, stdin, mu, stdout, stderr)
 		if status != 0 {
@@ -58,7 +59,8 @@ func (v *Session) Logs(ctx context.Context, kind string, on []string, lines uint
 	endless, end := io.Pipe()
 	defer end.Close()
 	_ = plan.Each(targets, func(_ int, c *contact) error {
-		if err := read(c, "follow=yes\n"+script+"cat >/dev/null\n[ -z \"$readers\" ] || kill $readers", endless); err != nil && ctx.Err() == nil {
+		err := read(c, "follow=yes\n"+script+"cat >/dev/null\n[ -z \"$readers\" ] || kill $readers", endless)
+		if err != nil && ctx.Err() == nil {
 			mu.Lock()
 			defer mu.Unlock()
 			fmt.Fprintln(stderr, err)

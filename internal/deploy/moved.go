@@ -11,11 +11,13 @@ import (
 func findMoved(s, before site.Site, contacts []*contact) site.Site {
 	before.Machines = slices.Clone(before.Machines)
 	for _, m := range contacts {
-		f, named := &m.facts, func(other site.Machine) bool { return other.Name == m.Name }
+		f := &m.facts
+		named := func(other site.Machine) bool { return other.Name == m.Name }
 		if !f.Drover.Member || f.Applied == nil {
 			continue
 		}
-		i, j := slices.IndexFunc(f.Applied.Machines, named), slices.IndexFunc(before.Machines, named)
+		i := slices.IndexFunc(f.Applied.Machines, named)
+		j := slices.IndexFunc(before.Machines, named)
 		if i < 0 || j < 0 {
 			continue
 		}
@@ -23,7 +25,8 @@ func findMoved(s, before site.Site, contacts []*contact) site.Site {
 		_, listed := s.At(old)
 		_, taken := f.Applied.At(m.Address)
 		if last := before.Machines[j].Address; !listed && !taken && (last == old || last == m.Address) {
-			f.MovedFrom, before.Machines[j].Address = old, m.Address
+			f.MovedFrom = old
+			before.Machines[j].Address = m.Address
 		}
 	}
 	return before

@@ -28,7 +28,9 @@ func (r *Run) notes() (notes []survey.Finding) {
 
 // storeNote returns what leaves the backups open to a broken-into server, or nothing.
 func (r *Run) storeNote() string {
-	old, next, days := r.before.With(site.Backup), r.Site.With(site.Backup), r.Site.AppendOnly
+	old := r.before.With(site.Backup)
+	next := r.Site.With(site.Backup)
+	days := r.Site.AppendOnly
 	switch {
 	case len(next) == 0:
 	case days == nil && len(old) > 0 && old[0].Name != next[0].Name:

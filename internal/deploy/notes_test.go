@@ -14,16 +14,20 @@ func TestNotes(t *testing.T) {
 	moveStore := func(days *int, roles ...site.Role) func(*Run) {
 		return func(r *Run) {
 			r.before.Machines = []site.Machine{{Name: "old", Roles: []site.Role{site.Backup}}}
-			r.Site.AppendOnly, r.Site.Machines[1].Roles = days, append(roles, site.Backup)
+			r.Site.AppendOnly = days
+			r.Site.Machines[1].Roles = append(roles, site.Backup)
 		}
 	}
 	for name, row := range map[string]struct {
 		edit func(*Run)
 		want string
 	}{
-		"closed":                     {func(*Run) {}, ""},
-		"open":                       {func(r *Run) { r.Site.Closed = false }, "other_ports closed"},
-		"a database":                 {func(r *Run) { r.Site.Closed, r.Site.WriterVIP = false, address(101) }, "3306,other_ports closed"},
+		"closed": {func(*Run) {}, ""},
+		"open":   {func(r *Run) { r.Site.Closed = false }, "other_ports closed"},
+		"a database": {func(r *Run) {
+			r.Site.Closed = false
+			r.Site.WriterVIP = address(101)
+		}, "3306,other_ports closed"},
 		"older HTTPS":                {func(r *Run) { r.before.HTTPS = "acme" }, "CDN"},
 		"closed HTTPS":               {func(r *Run) { r.before = r.Site }, ""},
 		"another store":              {moveStore(nil, site.Web, site.Database), "rs12 is not append-only,append_only 30d"},
@@ -34,7 +38,9 @@ func TestNotes(t *testing.T) {
 	} {
 		r := &Run{}
 		r.Site, r.Facts = running(11, 12)
-		r.Site.Closed, r.Site.HTTPS, r.Site.Machines[0].Roles = true, "acme", []site.Role{site.Director}
+		r.Site.Closed = true
+		r.Site.HTTPS = "acme"
+		r.Site.Machines[0].Roles = []site.Role{site.Director}
 		row.edit(r)
 		text := fmt.Sprint(r.notes(), r.addresses())
 		if got := regexp.MustCompile(`3306|other_ports closed|CDN|\w+ is not append-only|append_only 30d|\w+ stores the backups|drover deploy rotate`).FindAllString(text, -1); strings.Join(got, ",") != row.want {

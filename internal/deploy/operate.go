@@ -37,7 +37,8 @@ func open(ctx context.Context, d *host.Dialer, s site.Site, o Options) (*Run, er
 // sameSite ignores how each administrator logs in.
 func sameSite(a, b site.Site) bool {
 	record := func(s site.Site) string {
-		s.Serial, s.Machines = 0, slices.Clone(s.Machines)
+		s.Serial = 0
+		s.Machines = slices.Clone(s.Machines)
 		for i := range s.Machines {
 			s.Machines[i].SSH = ""
 		}
@@ -78,7 +79,8 @@ func PrepareReboot(ctx context.Context, d *host.Dialer, s site.Site, names []str
 			r.Findings = append(r.Findings, survey.Finding{Machine: m.Name, Check: "reboot", Text: "it is the only director, so the site is down while it reboots."})
 		}
 	}
-	r.work, r.last = recipe.Reboot(r.Site, r.Facts, machines), proof.Pages(r.Site, r.Facts)
+	r.work = recipe.Reboot(r.Site, r.Facts, machines)
+	r.last = proof.Pages(r.Site, r.Facts)
 	r.Summary = "The machines are updated and rebooted"
 	return r, r.inspect(ctx, o)
 }
@@ -89,7 +91,8 @@ func PrepareRotate(ctx context.Context, d *host.Dialer, s site.Site, keepAppPass
 	if err != nil {
 		return r, err
 	}
-	r.work, r.last = recipe.Rotate(r.Site, r.Facts, keepAppPasswords), append(proof.Pages(r.Site, r.Facts), proof.Health(r.Site, r.Facts)...)
+	r.work = recipe.Rotate(r.Site, r.Facts, keepAppPasswords)
+	r.last = append(proof.Pages(r.Site, r.Facts), proof.Health(r.Site, r.Facts)...)
 	r.Summary = "The passwords and keys are new"
 	r.Closing = []string{
 		"Unchanged the files that the site's file names, HTTPS keys, console accounts,",
@@ -110,7 +113,8 @@ func PrepareTestAlerts(ctx context.Context, d *host.Dialer, s site.Site, o Optio
 	if err != nil {
 		return r, err
 	}
-	r.last, r.Summary = recipe.TestAlerts(r.Site), "Each director has sent a test alert"
+	r.last = recipe.TestAlerts(r.Site)
+	r.Summary = "Each director has sent a test alert"
 	return r, r.inspect(ctx, o)
 }
 
@@ -121,7 +125,9 @@ func PrepareRemove(ctx context.Context, d *host.Dialer, s site.Site, o Options) 
 	if err != nil {
 		return r, err
 	}
-	r.Site, r.Facts, r.before = v.Site, factsOf(v.contacts), latest(v.contacts)
+	r.Site = v.Site
+	r.Facts = factsOf(v.contacts)
+	r.before = latest(v.contacts)
 	placeBackups(&r.Site, r.before)
 	var machines []site.Machine
 	var missed []string
@@ -137,7 +143,8 @@ func PrepareRemove(ctx context.Context, d *host.Dialer, s site.Site, o Options) 
 			if was, ok := own.At(m.Address); ok {
 				m.Roles = was.Roles
 			}
-			r.contacts, machines = append(r.contacts, c), append(machines, m)
+			r.contacts = append(r.contacts, c)
+			machines = append(machines, m)
 		}
 	}
 	for _, m := range r.before.Machines {
@@ -156,8 +163,11 @@ func PrepareRemove(ctx context.Context, d *host.Dialer, s site.Site, o Options) 
 	}
 	// In last, because a removal has nothing to go back to.
 	r.last, r.Closing = recipe.Remove(r.Site, r.Facts, machines)
-	if r.Summary, r.Closing = "The site is removed", append([]string{"This stays:"}, r.Closing...); len(machines) == 0 {
-		r.Summary, r.Closing = "No machine has this site", nil
+	r.Summary = "The site is removed"
+	r.Closing = append([]string{"This stays:"}, r.Closing...)
+	if len(machines) == 0 {
+		r.Summary = "No machine has this site"
+		r.Closing = nil
 	}
 	return r, r.inspect(ctx, o)
 }

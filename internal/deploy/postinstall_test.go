@@ -56,7 +56,8 @@ func TestDirectorCanRestart(t *testing.T) {
 			cmd.Env = append(cmd.Env, "DROVER_CHECK_SECONDS=0.1")
 		}
 		out, err := cmd.CombinedOutput()
-		if diff := cmp.Diff(row.want, strings.TrimPrefix(string(out), "drover: Killed\n")); diff != "" || row.restarts != (err == nil) {
+		diff := cmp.Diff(row.want, strings.TrimPrefix(string(out), "drover: Killed\n"))
+		if diff != "" || row.restarts != (err == nil) {
 			t.Errorf("%s: %v (-want +got):\n%s", row.name, err, diff)
 		}
 	}

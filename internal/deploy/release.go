@@ -54,7 +54,8 @@ func PrepareRelease(ctx context.Context, d *host.Dialer, s site.Site, want Relea
 		err = r.checkUnshared(ctx, x, want)
 		r.work, to = x.Stage(want.Folder)
 		r.noteShared(x, want.Folder)
-		if r.Closing = []string{"To go back: drover deploy rollback"}; want.Site != "" {
+		r.Closing = []string{"To go back: drover deploy rollback"}
+		if want.Site != "" {
 			r.Closing[0] += " --site " + want.Site
 		}
 	}
@@ -65,7 +66,8 @@ func PrepareRelease(ctx context.Context, d *host.Dialer, s site.Site, want Relea
 	if want.Site == "" {
 		throughVIP = proof.ThroughVIP(r.Site)
 	}
-	r.work, r.Summary = slices.Concat(r.work, x.Switch(to, throughVIP), x.FreeCache()), fmt.Sprintf("Release %d is live", to)
+	r.work = slices.Concat(r.work, x.Switch(to, throughVIP), x.FreeCache())
+	r.Summary = fmt.Sprintf("Release %d is live", to)
 	report := o.Report
 	o.Report = func(e plan.Event) {
 		r.Migrated = r.Migrated || e.Title == recipe.MigrationTitle
@@ -142,7 +144,8 @@ type lostFiles struct {
 func (l *lostFiles) Write(p []byte) (int, error) {
 	const maxPlaces, maxName = 10, 1 << 16
 	names := bytes.Split(append(l.rest, p...), []byte{0})
-	if l.rest = names[len(names)-1]; len(l.rest) > maxName {
+	l.rest = names[len(names)-1]
+	if len(l.rest) > maxName {
 		return 0, errors.New("a name is too long")
 	}
 	for _, raw := range names[:len(names)-1] {
@@ -154,7 +157,8 @@ func (l *lostFiles) Write(p []byte) (int, error) {
 			name = path.Dir(name)
 		}
 		name = strings.ReplaceAll(host.Printable(name), "\n", "?")
-		if l.count++; len(l.places) < maxPlaces && !slices.Contains(l.places, name) {
+		l.count++
+		if len(l.places) < maxPlaces && !slices.Contains(l.places, name) {
 			l.places = append(l.places, name)
 		}
 	}

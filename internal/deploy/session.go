@@ -69,10 +69,12 @@ func (v *Session) Run(ctx context.Context, c Command, stdin io.Reader, stdout, s
 	if t := targets[0]; len(targets) == 1 && t.err == nil && !c.All {
 		return t.host.Stream(ctx, script, stdin, stdout, stderr)
 	}
-	worst, mu := 0, new(sync.Mutex)
+	worst := 0
+	mu := new(sync.Mutex)
 	for _, t := range targets {
 		status, failure := v.stream(ctx, t, script, nil, mu, stdout, stderr)
-		worst, err = max(worst, status), errors.Join(err, failure)
+		worst = max(worst, status)
+		err = errors.Join(err, failure)
 	}
 	return worst, err
 }
@@ -111,7 +113,8 @@ func (v *Session) stream(ctx context.Context, c *contact, script string, stdin i
 		width = max(width, len(m.Name))
 	}
 	prefix := fmt.Sprintf("%-*s ", width+1, c.Name+":")
-	out, errs := &lineWriter{to: stdout, prefix: prefix, mu: mu}, &lineWriter{to: stderr, prefix: prefix, mu: mu}
+	out := &lineWriter{to: stdout, prefix: prefix, mu: mu}
+	errs := &lineWriter{to: stderr, prefix: prefix, mu: mu}
 	status, err := c.host.Stream(ctx, script, stdin, out, errs)
 	return status, cmp.Or(err, out.Close(), errs.Close())
 }

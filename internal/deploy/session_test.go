@@ -23,11 +23,13 @@ import (
 // session returns a running site whose machines are all this one. rs11 is only a director, and rs12 does not answer.
 func session() *Session {
 	s, facts := running(11, 12, 13, 114)
-	s.Machines[0].Roles, s.Jobs = []site.Role{site.Director}, []site.Job{{Name: "a"}}
+	s.Machines[0].Roles = []site.Role{site.Director}
+	s.Jobs = []site.Job{{Name: "a"}}
 	v := &Session{Site: s}
 	for _, m := range s.Machines {
 		f := facts[m.Name]
-		f.Applied, f.Units = &s, []string{"cron"}
+		f.Applied = &s
+		f.Units = []string{"cron"}
 		v.contacts = append(v.contacts, &contact{Machine: m, host: host.Local(), facts: f})
 	}
 	v.contacts[1].err = errors.New("no route")
@@ -48,7 +50,8 @@ func TestTargets(t *testing.T) {
 		for _, target := range targets {
 			got += target.Name + " "
 		}
-		if got += fmt.Sprint(err); !strings.HasPrefix(got, want) {
+		got += fmt.Sprint(err)
+		if !strings.HasPrefix(got, want) {
 			t.Errorf("%+v: got %s, want %s", c, got, want)
 		}
 	}
@@ -73,7 +76,8 @@ func TestRun(t *testing.T) {
 func TestStatus(t *testing.T) {
 	const director = `director {"vrrp": [{"state": "MASTER"}], "verdict": {"problems": [{"level": "warning", "what": "A", "why": "b", "advice": "c"},` +
 		`{"level": "warning", "what": "A"}, {"level": "notice", "what": "D", "advice": "e"}]}}`
-	v, got := session(), Status{Jobs: []JobStatus{{Name: "a"}}}
+	v := session()
+	got := Status{Jobs: []JobStatus{{Name: "a"}}}
 	v.contacts[2].facts.Database = survey.Database{Running: true, Writable: true}
 	for i, answer := range []string{director, "", "job a 9 1\njob b 99 0\nbackup 2026-01-02T00:00:00Z\ndirector", "job a 8 0\nbackup 2026-01-01T00:00:00Z\nproblem 500"} {
 		got.add(v.Site, v.contacts[i], answer)
@@ -93,7 +97,8 @@ func TestStatus(t *testing.T) {
 	}
 	for _, answer := range []string{"director", "director {}", "problem no copy", "run unfinished"} {
 		var s Status
-		if s.add(v.Site, v.contacts[0], answer); len(s.Problems) != 1 {
+		s.add(v.Site, v.contacts[0], answer)
+		if len(s.Problems) != 1 {
 			t.Errorf("%s gives the problems %q", answer, s.Problems)
 		}
 	}
@@ -103,11 +108,13 @@ func TestStatusWithoutBackup(t *testing.T) {
 	for _, answer := range []string{"", "backup 0001-01-01T00:00:00Z"} { // the second can't be read
 		v, s := session(), Status{Backup: time.Now()} // another machine has listed one
 		c := v.contacts[2]
-		if s.add(v.Site, c, answer); len(s.Problems) != 1 || !strings.HasPrefix(s.Problems[0], "rs13 can't list any backup") {
+		s.add(v.Site, c, answer)
+		if len(s.Problems) != 1 || !strings.HasPrefix(s.Problems[0], "rs13 can't list any backup") {
 			t.Errorf("%q gives the problems %q", answer, s.Problems)
 		}
 		s, c.facts.Applied.App = Status{}, site.None
-		if s.add(v.Site, c, answer); len(s.Problems) != 0 {
+		s.add(v.Site, c, answer)
+		if len(s.Problems) != 0 {
 			t.Errorf("a site without an app has the problems %q", s.Problems)
 		}
 	}

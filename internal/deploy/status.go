@@ -66,7 +66,8 @@ func (v *Session) Status(ctx context.Context) Status {
 	for _, job := range v.Site.AllJobs() {
 		s.Jobs = append(s.Jobs, JobStatus{Name: job.Name})
 	}
-	answers, facts := make([]string, len(v.contacts)), factsOf(v.contacts)
+	answers := make([]string, len(v.contacts))
+	facts := factsOf(v.contacts)
 	_ = plan.Each(v.contacts, func(i int, c *contact) error {
 		script := statusScript
 		if applied := c.facts.Applied; applied != nil {
@@ -105,7 +106,8 @@ func (s *Status) problem(format string, args ...any) {
 
 func (s *Status) add(want site.Site, c *contact, answer string) {
 	const unfinished = "A run of deploy has not ended. If none is working, run drover deploy apply."
-	m, f := MachineStatus{Name: c.Name, Address: c.Address, Answers: c.err == nil, Version: c.facts.Drover.Version}, c.facts
+	m := MachineStatus{Name: c.Name, Address: c.Address, Answers: c.err == nil, Version: c.facts.Drover.Version}
+	f := c.facts
 	defer func() { s.Machines = append(s.Machines, m) }()
 	switch {
 	case c.err != nil:
@@ -175,7 +177,8 @@ func roleOf(d survey.Database) string {
 }
 
 func (s *Status) addJob(machine, line string) {
-	run, seconds := JobStatus{Machine: machine}, int64(0)
+	run := JobStatus{Machine: machine}
+	seconds := int64(0)
 	_, _ = fmt.Sscan(line, &run.Name, &seconds, &run.Status)
 	run.Ended = time.Unix(seconds, 0)
 	for i, job := range s.Jobs {

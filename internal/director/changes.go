@@ -46,7 +46,9 @@ func NewEditor(loader *configfile.Loader, getenv func(string) string) (*configfi
 // allowChanges connects the API server to its access roles, its audit log and the configuration editor.
 func allowChanges(s *api.Server, o *Options, socket string) {
 	p := daemon.Add(s.Director, "api", &apiPart{editor: o.Editor, access: control.Access{Socket: socket}, log: o.Log})
-	s.Editor, s.Changes, s.Grants = o.Editor, api.NewChanges(o.Editor.Folder, s.Director.Emit), p.access.Grants
+	s.Editor = o.Editor
+	s.Changes = api.NewChanges(o.Editor.Folder, s.Director.Emit)
+	s.Grants = p.access.Grants
 	o.Editor.Reload = func(ctx context.Context, by control.Caller) error {
 		return s.Director.Reload(ctx, status.Cause{By: by.Name, From: by.From, Reason: by.Reason})
 	}

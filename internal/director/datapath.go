@@ -83,7 +83,8 @@ func (p *dataPath) openOrLoad() (pools.Table, error) {
 			return nil, err
 		}
 		p.allow.Restore() // before the first service
-		if t, err = p.open(); err == nil {
+		t, err = p.open()
+		if err == nil {
 			if vips := p.standby.take(); vips != nil {
 				_ = t.SetVIPs(vips) // the virtual routers repeat this, and report a failure
 			}

@@ -16,7 +16,8 @@ import (
 func (p *dataPath) forRouters(vrrpOnly bool) failover.DataPath {
 	path := failover.DataPath{Await: func() { awaitConnections(p.log) }}
 	if !vrrpOnly { // without services there is nothing to balance
-		path.Balance, path.Renew = p.balance, renewLeases
+		path.Balance = p.balance
+		path.Renew = renewLeases
 	}
 	return path
 }
@@ -32,7 +33,8 @@ func (p *dataPath) balance(vips []failover.VIP, changed bool) (mismatched []neti
 		all[i] = datapath.VIP(v)
 	}
 	if !changed {
-		if mismatched, err = active.MismatchedVIPs(all); err != nil || len(mismatched) == 0 {
+		mismatched, err = active.MismatchedVIPs(all)
+		if err != nil || len(mismatched) == 0 {
 			return nil, unlessNotLoaded(err)
 		}
 	}
@@ -40,7 +42,8 @@ func (p *dataPath) balance(vips []failover.VIP, changed bool) (mismatched []neti
 	if err == nil {
 		err = errors.Join(t.SetVIPs(all), t.Close())
 	}
-	if err = unlessNotLoaded(err); err != nil && changed {
+	err = unlessNotLoaded(err)
+	if err != nil && changed {
 		mismatched, _ = active.MismatchedVIPs(all) // the first error is more useful
 	}
 	return mismatched, err

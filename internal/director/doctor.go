@@ -82,7 +82,8 @@ func runDoctor(ctx context.Context, d *daemon.Director, others *machines.Part, v
 	}
 	r := examine.NewReport()
 	err = examine.Director(ctx, r, examine.Options{Snapshot: snapshot, Config: c})
-	if group.Wait(); err != nil {
+	group.Wait()
+	if err != nil {
 		return nil, err
 	}
 	if visit != nil && len(demanded) == 0 {

@@ -14,16 +14,19 @@ import (
 
 func TestDoctorRoutes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		asked, finish := make(chan *checker.Visit, 9), make(chan struct{})
+		asked := make(chan *checker.Visit, 9)
+		finish := make(chan struct{})
 		routes := routesFor(func(_ context.Context, v *checker.Visit) (*examine.Report, error) {
 			asked <- v
-			if <-finish; v != nil {
+			<-finish
+			if v != nil {
 				return nil, errors.New("examined " + v.URL)
 			}
 			return &examine.Report{Machine: "lvs1"}, nil
 		})
 		post := func(route int, body, want string) {
-			w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), "POST", "/", strings.NewReader(body))
+			w := httptest.NewRecorder()
+			r := httptest.NewRequestWithContext(t.Context(), "POST", "/", strings.NewReader(body))
 			r.Header.Set("Content-Type", "application/json")
 			err := routes[route].Handle(w, r)
 			got := w.Body.String()
@@ -41,7 +44,8 @@ func TestDoctorRoutes(t *testing.T) {
 		post(1, `{"url":"http://b/"}`, "another request")
 		post(1, `{"url":"/"}`, "expected a URL")
 		close(finish)
-		if synctest.Wait(); len(asked) != 2 {
+		synctest.Wait()
+		if len(asked) != 2 {
 			t.Errorf("%d examinations, want 2", len(asked))
 		}
 		post(1, `{"url":"http://b/"}`, "examined http://b/")

@@ -41,10 +41,12 @@ func stateFile(folders string) (pools.Store, error) {
 	if folder == "" {
 		return s, nil
 	}
-	s.Path, s.LegacyPaths = filepath.Join(folder, filepath.Base(here)), []string{here}
+	s.Path = filepath.Join(folder, filepath.Base(here))
+	s.LegacyPaths = []string{here}
 	if name := namespace.Name(); name != "" {
 		s.LegacyPaths = append(s.LegacyPaths, s.Path)
-		s.Path, s.Host = filepath.Join(folder, "director_"+name+".json"), name == namespace.Host
+		s.Path = filepath.Join(folder, "director_"+name+".json")
+		s.Host = name == namespace.Host
 		s.LegacyGlob = filepath.Join(folder, "director_[0-9]*.json")
 	}
 	return s, nil

@@ -100,7 +100,9 @@ func foresee(ctx context.Context, c *config.Config, now *status.Snapshot, run bo
 func sessionOf(c *config.Config, now *status.Snapshot, name string) *status.NeighbourStatus {
 	for i := 0; now != nil && i < len(now.BFD); i++ {
 		for j := range c.BFD {
-			if s, b := &now.BFD[i], &c.BFD[j]; s.Name == name && b.Name == name && s.Neighbour == b.Neighbour {
+			s := &now.BFD[i]
+			b := &c.BFD[j]
+			if s.Name == name && b.Name == name && s.Neighbour == b.Neighbour {
 				return s
 			}
 		}

@@ -40,7 +40,8 @@ func TestAskRunning(t *testing.T) {
 	} {
 		answers <- `{"config": "k.conf"}`
 		answers <- metrics
-		if r := AskRunning(t.Context()); r.Snapshot == nil || r.Snapshot.Config != "k.conf" || r.Version != version || (r.Err == nil) != (version != "") {
+		r := AskRunning(t.Context())
+		if r.Snapshot == nil || r.Snapshot.Config != "k.conf" || r.Version != version || (r.Err == nil) != (version != "") {
 			t.Errorf("%s: got %+v", metrics, r)
 		}
 	}

@@ -48,7 +48,9 @@ type parts struct {
 // give up its VIPs before connection sync ends.
 func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.Store) *parts {
 	extend := daemon.NewSupervisor(o.Getenv).Extend
-	host, path, p := d.Host(), &dataPath{log: o.Log, load: o.LoadDataPath, extend: extend}, &parts{}
+	host := d.Host()
+	path := &dataPath{log: o.Log, load: o.LoadDataPath, extend: extend}
+	p := &parts{}
 	daemon.AddVital(d, &notify.Lifecycle{Log: o.Log, Abort: ctx.Done(), Extend: extend})
 	daemon.AddVital(d, urgency.New(o.Log))
 	path.chooser = daemon.AddVital(d, newChooser(o.Log, o.DataPath, state))
@@ -59,7 +61,8 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	p.pools = daemon.AddVital(d, pools.New(host, path.forPools(ctx, state)))
 	p.bfd = daemon.AddVital(d, bfd.NewPart(host, p.pools))
 	p.sync = daemon.AddVital(d, peersync.New(host, openConnections, p.pools))
-	p.sync.RunDaemon, p.sync.Services = active.RunSyncDaemon, readServices
+	p.sync.RunDaemon = active.RunSyncDaemon
+	p.sync.Services = readServices
 	p.sync.NoteBehind = func() { noteSyncBehind(o.Log) }
 	hooks := hookwatch.New(path.forHooks(o.Loader.VRRPOnly, func(unable map[string]bool) { p.routers.SetUnable(unable) }))
 	daemon.AddVital(d, hooks.Gate())

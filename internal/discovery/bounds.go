@@ -20,7 +20,8 @@ func CheckJSON[T string | []byte](text T) error {
 		list    bool
 		members int
 	}
-	open, elements := make([]level, 1, maxDepth), 0
+	open := make([]level, 1, maxDepth)
+	elements := 0
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; c {
 		case '"':
@@ -36,7 +37,8 @@ func CheckJSON[T string | []byte](text T) error {
 		case ']', '}':
 			open = open[:max(len(open)-1, 1)]
 		case '[', '{':
-			if open = append(open, level{list: c == '['}); len(open) > maxDepth {
+			open = append(open, level{list: c == '['})
+			if len(open) > maxDepth {
 				return fmt.Errorf("expected fewer than %d levels of JSON", maxDepth)
 			}
 			fallthrough
@@ -45,7 +47,8 @@ func CheckJSON[T string | []byte](text T) error {
 			if inner.list {
 				elements++
 			}
-			if inner.members++; inner.members > MaxRecords || elements > maxElements {
+			inner.members++
+			if inner.members > MaxRecords || elements > maxElements {
 				return ErrTooMany
 			}
 		}

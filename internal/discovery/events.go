@@ -19,12 +19,14 @@ func changes(name string, was, is []Server) (events []status.Event) {
 	counts, summaries := map[string]int{}, map[string]int{}
 	add := func(s Server, state string, level slog.Level, what string) {
 		e := status.Event{Kind: status.KindFound, State: state, Level: level}
-		if counts[state]++; counts[state] <= maxEvents {
+		counts[state]++
+		if counts[state] <= maxEvents {
 			e.By, e.Reason, e.Message = s.By, s.Refused, fmt.Sprintf("Server %s %s in discover %s", s.Title(), what, name)
 			events = append(events, e)
 			return
 		} else if counts[state] == maxEvents+1 {
-			summaries[state], events = len(events), append(events, e)
+			summaries[state] = len(events)
+			events = append(events, e)
 		}
 		events[summaries[state]].Message = fmt.Sprintf("The same for %d more in discover %s: each %s", counts[state]-maxEvents, name, what)
 	}

@@ -27,7 +27,8 @@ func rankOf(s *Server) int {
 // chooseFallback picks the first class with a server that is up. A server without a result yet keeps its class in service,
 // but does not bring it back.
 func (l *List) chooseFallback(health Health) {
-	current, first := slices.Index(ranks, l.Fallback), len(ranks)
+	current := slices.Index(ranks, l.Fallback)
+	first := len(ranks)
 	for i := range l.Servers {
 		s := &l.Servers[i]
 		if rank := rankOf(s); s.Refused == "" && rank < first {
@@ -45,7 +46,8 @@ func (l *List) chooseFallback(health Health) {
 
 // Found returns the servers that are not refused, each with the weight that it should have now.
 func (l *List) Found() []config.Found {
-	serving, found := slices.Index(ranks, l.Fallback), make([]config.Found, 0, len(l.Servers))
+	serving := slices.Index(ranks, l.Fallback)
+	found := make([]config.Found, 0, len(l.Servers))
 	for i := range l.Servers {
 		s := &l.Servers[i]
 		if s.Refused != "" {
@@ -53,7 +55,8 @@ func (l *List) Found() []config.Found {
 		}
 		f := config.Found{Addr: s.Endpoint(), Weight: s.Weight, HasWeight: s.HasWeight, Leaving: leaves(*s)}
 		if rankOf(s) > serving {
-			f.Weight, f.HasWeight = 0, true
+			f.Weight = 0
+			f.HasWeight = true
 		} else if s.Drained() {
 			f.HasWeight = false
 		}

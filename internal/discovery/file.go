@@ -26,7 +26,8 @@ func Load[T any](path string) (none T, _ error) {
 		return none, err
 	}
 	var f file[T]
-	if err = json.Unmarshal(text, &f); f.Version > fileVersion {
+	err = json.Unmarshal(text, &f)
+	if f.Version > fileVersion {
 		return none, fmt.Errorf("%s has version %d, and this Drover reads version %d", path, f.Version, fileVersion)
 	} else if err != nil {
 		return none, fmt.Errorf("read %s: %w", path, err)

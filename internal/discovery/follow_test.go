@@ -10,9 +10,12 @@ import (
 
 func TestFollow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		down, attempts, begin := errors.New("down"), 0, time.Now()
+		down := errors.New("down")
+		attempts := 0
+		begin := time.Now()
 		for l := range Follow(t.Context(), func(ctx context.Context, send func(Listing)) error {
-			if attempts++; attempts <= 20 {
+			attempts++
+			if attempts <= 20 {
 				return down
 			}
 			send(Listing{})

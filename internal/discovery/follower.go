@@ -79,7 +79,8 @@ func (f *Follower) Set(settings []*discoverconf.Discover) {
 	var blocks []*block
 	for _, d := range settings {
 		b := cmp.Or(f.block(d.Name), &block{})
-		if blocks = append(blocks, b); b.settings == d {
+		blocks = append(blocks, b)
+		if b.settings == d {
 			continue
 		}
 		if b.settings == nil {
@@ -87,13 +88,15 @@ func (f *Follower) Set(settings []*discoverconf.Discover) {
 		}
 		if b.settings == nil || !reflect.DeepEqual(b.settings.Source, d.Source) {
 			b.endWatch()
-			if b.latest = Failed(nil); d.Source.Broken {
+			b.latest = Failed(nil)
+			if d.Source.Broken {
 				b.latest.Err = errBroken
 			} else if d.Source.Kind != "" {
 				b.latest.Err = errNoAnswer
 			}
 		}
-		b.settings, b.due = d, true
+		b.settings = d
+		b.due = true
 		limits := LimitsOf(d)
 		limits.checks = b.list.checks
 		b.list.Servers = limits.admit(b.list.Servers, b.list.Servers)
@@ -158,7 +161,8 @@ func (f *Follower) put(b *block, l Listing) {
 	if len(l.Servers) > MaxListed {
 		l = Failed(fmt.Errorf("the registry lists %d servers: expected at most %d", len(l.Servers), MaxListed))
 	}
-	b.latest, b.due = l, true
+	b.latest = l
+	b.due = true
 	signal(f.wake)
 }
 

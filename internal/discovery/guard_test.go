@@ -32,7 +32,8 @@ func inPool(l *List) (text string) {
 		if s.Refused != "" {
 			continue
 		}
-		if text += s.By; !s.Held.IsZero() {
+		text += s.By
+		if !s.Held.IsZero() {
 			text += "?"
 		}
 		if found[0].HasWeight && found[0].Weight == 0 {
@@ -73,7 +74,8 @@ func TestGuardWithChecks(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			var l List
-			now, limits := time.Unix(1e9, 0), Limits{Max: 4, Refuses: func(netip.AddrPort) string { return "" }}
+			now := time.Unix(1e9, 0)
+			limits := Limits{Max: 4, Refuses: func(netip.AddrPort) string { return "" }}
 			for i, s := range append([]step{{0, "abcd", "abcd", "", "abcd"}}, row.steps...) {
 				now = now.Add(s.after)
 				l.Update(now, tidy(listing(s.listed), 0, l.Servers, now), limits, func(at netip.AddrPort) pool.Health {
@@ -111,7 +113,8 @@ func TestTidy(t *testing.T) {
 
 func TestEventsAreLimited(t *testing.T) {
 	events := changes("web", nil, servers("abcdefghijklmnopqrstuvwxyz"))
-	if last := events[len(events)-1].Message; len(events) != maxEvents+1 || last != "The same for 6 more in discover web: each is found" {
+	last := events[len(events)-1].Message
+	if len(events) != maxEvents+1 || last != "The same for 6 more in discover web: each is found" {
 		t.Errorf("got %d events, the last is %q", len(events), last)
 	}
 }

@@ -33,11 +33,15 @@ func withLeaving(now time.Time, was, next []Server, latest Listing, limits Limit
 		if s.Refused != "" || placed[at] || health(at) == pool.Down || limits.Refuses(at) != "" {
 			continue
 		}
-		if _, listed := slices.BinarySearchFunc(next, s, byAddress); !listed && latest.Removed != nil && latest.Removed(s) {
+		_, listed := slices.BinarySearchFunc(next, s, byAddress)
+		if !listed && latest.Removed != nil && latest.Removed(s) {
 			continue
 		}
 		if !leaves(s) { // with weight 0, a release that knows no Leaving reads it as drained
-			s.Leaving, s.Held, s.Weight, s.HasWeight = now, time.Time{}, 0, true
+			s.Leaving = now
+			s.Held = time.Time{}
+			s.Weight = 0
+			s.HasWeight = true
 		}
 		if now.Sub(s.Leaving) < longestLeave {
 			leaving = append(leaving, s)

@@ -31,7 +31,8 @@ func inUse(letters string) InUse {
 func play(t *testing.T, most int, moments []moment) {
 	t.Helper()
 	var l List
-	now, limits := time.Unix(1e9, 0), Limits{Max: most, Refuses: func(netip.AddrPort) string { return "" }}
+	now := time.Unix(1e9, 0)
+	limits := Limits{Max: most, Refuses: func(netip.AddrPort) string { return "" }}
 	for i, m := range moments {
 		now = now.Add(m.after)
 		latest := tidy(listing(m.listed), 0, l.Servers, now)
@@ -49,7 +50,8 @@ func play(t *testing.T, most int, moments []moment) {
 		})
 		got := ""
 		for _, f := range l.Found() {
-			if got += string(f.Addr.Addr().As4()[3]); f.Leaving {
+			got += string(f.Addr.Addr().As4()[3])
+			if f.Leaving {
 				got += ">"
 			}
 			if zero := f.HasWeight && f.Weight == 0; zero != f.Leaving {
@@ -85,7 +87,8 @@ func TestLeaving(t *testing.T) {
 }
 
 func TestWhoMayNotLeave(t *testing.T) {
-	now, was := time.Unix(1e9, 0), servers("abcd")
+	now := time.Unix(1e9, 0)
+	was := servers("abcd")
 	was[0].Refused = "outside"
 	limits := Limits{Refuses: func(at netip.AddrPort) string { return map[byte]string{'b': "outside"}[at.Addr().As4()[3]] }}
 	got := withLeaving(now, was, nil, Listing{Removed: func(s Server) bool { return s.ID == "c" }}, limits, allUp)
@@ -98,7 +101,8 @@ func TestWhoMayNotLeave(t *testing.T) {
 		full[i] = Server{Address: netip.MustParseAddr("198.51.100.1"), Port: uint16(i)}
 	}
 	was[2].Leaving = now.Add(-time.Minute)
-	if got = withLeaving(now, was, full, Listing{}, limits, allUp); len(got) != lvs.MaxServers || got[0].ID != "d" {
+	got = withLeaving(now, was, full, Listing{}, limits, allUp)
+	if len(got) != lvs.MaxServers || got[0].ID != "d" {
 		t.Errorf("got %d servers, the first is %+v; want a full service with the newest", len(got), got[0])
 	}
 }
@@ -131,7 +135,8 @@ func TestLeavingOverARestart(t *testing.T) {
 func TestLeavingEvents(t *testing.T) {
 	listed, leaving := servers("a"), servers("a")
 	leaving[0].Leaving = time.Unix(1e9, 0)
-	got, lists := "", [][]Server{listed, leaving, listed, leaving, append(servers("b"), leaving...), nil}
+	got := ""
+	lists := [][]Server{listed, leaving, listed, leaving, append(servers("b"), leaving...), nil}
 	for i := range lists[1:] {
 		for _, e := range changes("web", lists[i], lists[i+1]) {
 			got += fmt.Sprint(e.By, " ", e.State, ", ")

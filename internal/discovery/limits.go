@@ -44,17 +44,20 @@ func (l Limits) admit(listed, previous []Server) []Server {
 	slices.SortStableFunc(old, bySince)
 	slices.SortStableFunc(fresh, bySince)
 
-	owners, allowed := make(map[netip.AddrPort]string, len(all)), make([]*Server, 0, len(all))
+	owners := make(map[netip.AddrPort]string, len(all))
+	allowed := make([]*Server, 0, len(all))
 	for _, s := range append(old, fresh...) {
 		owner, taken := owners[s.Endpoint()]
-		switch s.Refused = l.Refuses(s.Endpoint()); {
+		s.Refused = l.Refuses(s.Endpoint())
+		switch {
 		case s.Refused != "":
 		case taken:
 			s.Refused = owner + " has the same address"
 		case !s.Held.IsZero(), leaves(*s):
 			owners[s.Endpoint()] = s.By
 		default:
-			owners[s.Endpoint()], allowed = s.By, append(allowed, s)
+			owners[s.Endpoint()] = s.By
+			allowed = append(allowed, s)
 		}
 	}
 	full := fmt.Sprintf("the discover block has its max of %d", l.Max)

@@ -44,7 +44,8 @@ type length struct {
 
 // Update applies the registry's latest listing. Call it again from time to time while the list is Unsettled.
 func (l *List) Update(now time.Time, latest Listing, limits Limits, health Health) {
-	was, trusted := l.Servers, health
+	was := l.Servers
+	trusted := health
 	if l.signed {
 		trusted = allUp
 	}
@@ -52,7 +53,8 @@ func (l *List) Update(now time.Time, latest Listing, limits Limits, health Healt
 		l.Servers = slices.DeleteFunc(slices.Clone(was), leaves)
 	}
 	l.checks = l.checks.note(now, l.Servers, health)
-	if limits.checks = l.checks; latest.Stale {
+	limits.checks = l.checks
+	if latest.Stale {
 		l.Servers = limits.admit(l.Servers, l.Servers)
 	} else {
 		l.Servers = l.guard(now, latest, limits, trusted)
@@ -64,7 +66,8 @@ func (l *List) Update(now time.Time, latest Listing, limits Limits, health Healt
 // guard returns the next servers. Those that the registry has dropped and that must stay have Held set. It counts working
 // servers, not records, so a list of dead addresses replaces nothing.
 func (l *List) guard(now time.Time, latest Listing, limits Limits, health Health) []Server {
-	next, missing := limits.admit(latest.Servers, l.Servers), l.missing(latest, limits)
+	next := limits.admit(latest.Servers, l.Servers)
+	missing := l.missing(latest, limits)
 	serves := func(s Server) bool { return s.Refused == "" && !s.Drained() && health(s.Endpoint()) == pool.Up }
 	after := count(next, serves)
 	if after == 0 {
@@ -83,7 +86,8 @@ func (l *List) guard(now time.Time, latest Listing, limits Limits, health Health
 	}
 	began := now
 	for i := range missing {
-		if missing[i].Held = cmp.Or(missing[i].Held, now); missing[i].Held.Before(began) {
+		missing[i].Held = cmp.Or(missing[i].Held, now)
+		if missing[i].Held.Before(began) {
 			began = missing[i].Held
 		}
 	}

@@ -19,7 +19,8 @@ func servers(letters string) (list []Server) {
 // letters is the reverse of servers. "!" follows a refused server, and "?" one that the guard holds.
 func letters(list []Server) (text string) {
 	for _, s := range list {
-		if text += s.ID; s.Refused != "" {
+		text += s.ID
+		if s.Refused != "" {
 			text += "!"
 		} else if !s.Held.IsZero() {
 			text += "?"
@@ -67,7 +68,8 @@ func TestList(t *testing.T) {
 					listing = Listing{Stale: true, Err: errors.New("away")}
 				}
 				l.Update(now, listing, limits, allUp)
-				if l.DropIdle(now.Add(countEvery), nil); letters(l.Servers) != s.want {
+				l.DropIdle(now.Add(countEvery), nil)
+				if letters(l.Servers) != s.want {
 					t.Fatalf("step %d: got %s, want %s", i, letters(l.Servers), s.want)
 				}
 			}
@@ -77,7 +79,8 @@ func TestList(t *testing.T) {
 
 func TestOneServerForAnAddress(t *testing.T) {
 	first, second := servers("b"), servers("b")
-	second[0].ID, second[0].By = "a", "a"
+	second[0].ID = "a"
+	second[0].By = "a"
 	got := Limits{Max: 9, Refuses: func(netip.AddrPort) string { return "" }}.admit(append(second, first...), first)
 	if letters(got) != "a!b" || got[0].Refused != "b has the same address" {
 		t.Errorf("got %+v", got)

@@ -100,7 +100,8 @@ func (f findings) beyond(places int, servers []*Server, hasPlace map[key]bool) (
 	serving := slices.ContainsFunc(servers, func(s *Server) bool { return f.up[keyOf(s)] && !s.Drained() })
 	bids := make([]bid, len(servers))
 	for i, s := range servers {
-		if bids[i] = (bid{Server: s, claim: f.claimOf(s, hasPlace[keyOf(s)], serving)}); bids[i].claim == waits {
+		bids[i] = (bid{Server: s, claim: f.claimOf(s, hasPlace[keyOf(s)], serving)})
+		if bids[i].claim == waits {
 			bids[i].failed = f.outages[keyOf(s)].last
 		}
 	}

@@ -94,8 +94,10 @@ func (f *Follower) update(ctx context.Context) (pause time.Duration) {
 		f.judge(b)
 	}
 	f.eachBlock(func(b *block) {
-		changed, unsettled = changed || !slices.Equal(b.found, b.applied), unsettled || b.list.Unsettled()
-		b.applied, pause = b.found, settledEvery
+		changed = changed || !slices.Equal(b.found, b.applied)
+		unsettled = unsettled || b.list.Unsettled()
+		b.applied = b.found
+		pause = settledEvery
 	})
 	if changed {
 		f.options.Changed(ctx)
@@ -116,7 +118,8 @@ func (f *Follower) judge(b *block) {
 	if idle {
 		return
 	}
-	health, leaving := Health(allUp), slices.ContainsFunc(servers, leaves)
+	health := Health(allUp)
+	leaving := slices.ContainsFunc(servers, leaves)
 	// For the agents' servers, the checks decide only who leaves, and who gets a place.
 	if d.Source.Kind != "" || leaving || len(servers) > d.Max {
 		health = f.options.Health(d.Name)
@@ -134,9 +137,11 @@ func (f *Follower) judge(b *block) {
 		f.mu.Unlock()
 		return
 	}
-	was, now := b.list.Servers, time.Now()
+	was := b.list.Servers
+	now := time.Now()
 	if b.due {
-		if b.listing = b.latest; d.Source.Kind != "" {
+		b.listing = b.latest
+		if d.Source.Kind != "" {
 			b.listing = tidy(b.latest, d.Port, was, now)
 		}
 	}
@@ -146,7 +151,9 @@ func (f *Follower) judge(b *block) {
 	b.list.signed = d.Source.Kind == ""
 	b.list.Update(now, b.listing, LimitsOf(d), health)
 	is := b.list.Servers
-	b.found, b.due, b.judged = b.list.Found(), false, now
+	b.found = b.list.Found()
+	b.due = false
+	b.judged = now
 	b.dateError()
 	f.mu.Unlock()
 
@@ -159,14 +166,17 @@ func (f *Follower) judge(b *block) {
 func (f *Follower) save() {
 	for _, b := range f.currentBlocks() {
 		f.mu.Lock()
-		name, servers, saved := b.settings.Name, b.list.Servers, b.saved
+		name := b.settings.Name
+		servers := b.list.Servers
+		saved := b.saved
 		f.mu.Unlock()
 		var err error
 		if !slices.Equal(servers, saved) {
 			err = Save(f.path(name), servers)
 		}
 		f.mu.Lock()
-		if b.saveErr = nil; err != nil {
+		b.saveErr = nil
+		if err != nil {
 			b.saveErr = fmt.Errorf("save the list: %w", err)
 		} else {
 			b.saved = servers

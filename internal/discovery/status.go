@@ -16,7 +16,8 @@ func (f *Follower) Status() (lists []status.Discovery) {
 		d := status.Discovery{Name: b.settings.Name, Source: b.settings.Source.Kind, Servers: b.list.Servers, Fallback: b.list.Fallback}
 		d.Sampled = b.latest.Sampled
 		if err := cmp.Or(b.latest.Err, b.saveErr); err != nil && !b.since.IsZero() {
-			d.Error, d.Since = printable(err.Error()), b.since
+			d.Error = printable(err.Error())
+			d.Since = b.since
 		}
 		for _, line := range b.latest.Skipped[:min(len(b.latest.Skipped), MaxSkipped)] {
 			d.Skipped = append(d.Skipped, printable(line))
@@ -57,8 +58,10 @@ func (f *Follower) Release(text string) (done []status.Discovery, listed bool) {
 			return true
 		})
 		if len(d.Servers) > 0 {
-			done, events = append(done, d), append(events, changes(d.Name, b.list.Servers, kept)...)
-			b.list.Servers, b.due = kept, true
+			done = append(done, d)
+			events = append(events, changes(d.Name, b.list.Servers, kept)...)
+			b.list.Servers = kept
+			b.due = true
 		}
 	})
 	signal(f.wake)

@@ -28,19 +28,23 @@ func tidy(l Listing, port uint16, previous []Server, now time.Time) Listing {
 	for i := range previous {
 		known[previous[i].Endpoint()] = &previous[i]
 	}
-	servers, index := make([]Server, 0, len(l.Servers)), make(map[netip.AddrPort]int, len(l.Servers))
+	servers := make([]Server, 0, len(l.Servers))
+	index := make(map[netip.AddrPort]int, len(l.Servers))
 	for i := range l.Servers {
 		listed := &l.Servers[i]
 		s := Server{Address: listed.Address.Unmap().WithZone(""), Port: cmp.Or(port, listed.Port), Backup: listed.Backup, Since: now}
-		if s.HasWeight = listed.HasWeight; s.HasWeight {
+		s.HasWeight = listed.HasWeight
+		if s.HasWeight {
 			s.Weight = min(max(listed.Weight, 0), maxWeight)
 		}
-		if s.ID = s.Where(); known[s.Endpoint()] != nil {
+		s.ID = s.Where()
+		if known[s.Endpoint()] != nil {
 			s.Since = known[s.Endpoint()].Since
 		}
 		s.By = cmp.Or(fmt.Sprintf("%.*s", maxName, printable(listed.By)), s.ID)
 		if at, twice := index[s.Endpoint()]; !twice {
-			index[s.Endpoint()], servers = len(servers), append(servers, s)
+			index[s.Endpoint()] = len(servers)
+			servers = append(servers, s)
 		} else if other := &servers[at]; cmp.Or(rankOf(other)-rankOf(&s), cmp.Compare(s.Weight, other.Weight), cmp.Compare(other.By, s.By)) > 0 {
 			*other = s // whatever the order of the records
 		}

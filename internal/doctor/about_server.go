@@ -14,7 +14,9 @@ import (
 
 // serverValues adds the values that identify a real server, as the verdict writes them.
 func (f *Facts) serverValues(addr netip.Addr, values status.Values) {
-	values["address"], values["machine"], values["server"] = addr.String(), f.name(addr), f.serverName(addr)
+	values["address"] = addr.String()
+	values["machine"] = f.name(addr)
+	values["server"] = f.serverName(addr)
 }
 
 // serverName returns a server's address, after its host name if that is known.
@@ -27,9 +29,12 @@ func (f *Facts) serverName(addr netip.Addr) string {
 
 // aboutServer returns the problem for a cause that was found at a server.
 func (f *Facts) aboutServer(code status.Code, s *server, values status.Values) status.Problem {
-	addr, r := s.to.Addr(), f.Host.routes[s.to.Addr()]
+	addr := s.to.Addr()
+	r := f.Host.routes[s.to.Addr()]
 	f.serverValues(addr, values)
-	values["vip"], values["service"], values["port"] = s.vip.Addr().String(), s.vip.String(), strconv.Itoa(int(s.to.Port()))
+	values["vip"] = s.vip.Addr().String()
+	values["service"] = s.vip.String()
+	values["port"] = strconv.Itoa(int(s.to.Port()))
 	values["check"] = f.checkCommand(s)
 	f.routerValues(s.vip.Addr(), values)
 	switch code {
@@ -39,16 +44,21 @@ func (f *Facts) aboutServer(code status.Code, s *server, values status.Values) s
 		values["source"] = f.sender(r.device, r.source, addr).String()
 		values["command"] = "ip address flush dev lo to " + values["vip"] + "/32 && " + s.realServerCommand()
 	case problem.ServerBehindRouter, problem.DirectRouteLost:
-		values["gateway"], values["machine"] = r.gateway.String(), ""
+		values["gateway"] = r.gateway.String()
+		values["machine"] = ""
 	case problem.PortNotTranslated:
 		written := f.writtenPort(s)
-		values["written"], values["where"], values["machine"] = strconv.Itoa(int(written.Server.Port())), where(written.At), ""
+		values["written"] = strconv.Itoa(int(written.Server.Port()))
+		values["where"] = where(written.At)
+		values["machine"] = ""
 		delete(values, "address") // it concerns all servers of the service
 	case problem.NATGateway:
 		values["gateway"] = f.gatewayFor(s).String()
 		values["command"] = "ip route replace default via " + values["gateway"]
 		if rule, found := f.sourceNAT(s.path); found {
-			code, values["rule"], values["text"] = problem.SNATBypassed, rule.Name(), rule.Text
+			code = problem.SNATBypassed
+			values["rule"] = rule.Name()
+			values["text"] = rule.Text
 		}
 	}
 	return f.describe(code, values)
@@ -77,9 +87,11 @@ func (f *Facts) checkCommand(s *server) string {
 
 // routerValues adds $router: the default gateway of the VIP's family, through which far clients usually come.
 func (f *Facts) routerValues(vip netip.Addr, values status.Values) {
-	values["router"], values["router"+problem.InChinese] = "in front of the director", "（调度器上游）"
+	values["router"] = "in front of the director"
+	values["router"+problem.InChinese] = "（调度器上游）"
 	if gateway := f.Host.defaultRoute(vip).gateway; gateway.IsValid() {
-		values["router"], values["router"+problem.InChinese] = gateway.String(), ""
+		values["router"] = gateway.String()
+		values["router"+problem.InChinese] = ""
 	}
 }
 
@@ -101,9 +113,11 @@ func (f *Facts) writtenPort(s *server) *config.Pitfall {
 // gatewayFor returns the address that a NAT server should use as its gateway: a VIP of VRRP on its network that has no
 // service, or else the host's own.
 func (f *Facts) gatewayFor(s *server) netip.Addr {
-	network, r := f.Host.networkOf(s.to.Addr()).Prefix, f.Host.routes[s.to.Addr()]
+	network := f.Host.networkOf(s.to.Addr()).Prefix
+	r := f.Host.routes[s.to.Addr()]
 	for _, a := range f.Host.Addresses {
-		if state := f.vips[a.Prefix.Addr()]; state.instance != nil && !state.served && network.Contains(a.Prefix.Addr()) {
+		state := f.vips[a.Prefix.Addr()]
+		if state.instance != nil && !state.served && network.Contains(a.Prefix.Addr()) {
 			return a.Prefix.Addr()
 		}
 	}

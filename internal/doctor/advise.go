@@ -20,7 +20,8 @@ func Advise(ctx context.Context, c *config.Config) []syntax.Finding {
 	}
 	f := &Facts{At: time.Now()}
 	if loaded, err := new(DataPath).Read(ctx); err == nil {
-		f.Marks, f.Access = loaded.Marks, loaded.Access
+		f.Marks = loaded.Marks
+		f.Access = loaded.Access
 	}
 	if host, err := readHost(); err == nil && !firewall.ReadGeneration().Empty {
 		f.Host = host
@@ -37,7 +38,8 @@ func (f *Facts) advise(c *config.Config) (findings []syntax.Finding) {
 		service := lvs.ServiceState{Service: v.Template}
 		for n := range v.RealServers {
 			d := v.RealServers[n].Destination
-			service.Destinations, servers = append(service.Destinations, d), append(servers, d.Addr.Addr())
+			service.Destinations = append(service.Destinations, d)
+			servers = append(servers, d.Addr.Addr())
 		}
 		for _, service.ServiceKey = range v.Services {
 			f.Services = append(f.Services, service)

@@ -15,7 +15,9 @@ import (
 // AdviseWorkers warns if this host's firewall may stop the workers' sockets. Those of BFD, checks and DNS over UDP are root's.
 func AdviseWorkers(ctx context.Context, c *config.Config) []syntax.Finding {
 	var at syntax.Position
-	switch bgp, zone := bgpconf.Of(c), zoneconf.Of(c); {
+	bgp := bgpconf.Of(c)
+	zone := zoneconf.Of(c)
+	switch {
 	case bgp != nil:
 		at = bgp.At
 	case zone != nil:

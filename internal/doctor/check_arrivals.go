@@ -45,15 +45,19 @@ func (a *arrivals) stopped(now time.Time) bool {
 // count notes a poll's counter of packets.
 func (a *arrivals) count(packets uint64, now time.Time) {
 	grown := packets > a.packets // ipvsadm -Z lowers it
-	if a.packets, a.polled = packets, now; !grown {
+	a.packets = packets
+	a.polled = now
+	if !grown {
 		return
 	}
 	gap := now.Sub(a.last)
 	starting := a.steady.IsZero() && gap < recently // clients take a moment to find a new director
 	if !a.stopped(now) && !starting && (gap >= a.gap || now.Sub(a.gapAt) > gapMemory) {
-		a.gap, a.gapAt = gap, now
+		a.gap = gap
+		a.gapAt = now
 	}
-	if a.last = now; a.steady.IsZero() {
+	a.last = now
+	if a.steady.IsZero() {
 		a.steady = now
 	}
 }
@@ -83,7 +87,8 @@ func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals 
 			all[name].count(s.service.Stats.InPkts, f.At)
 			all[name].countVolume(s, f.At)
 		}
-		if a := all[name]; s.protocol == lvs.TCP {
+		a := all[name]
+		if s.protocol == lvs.TCP {
 			a.servedAt = later(a.servedAt, later(s.history.servedAt, s.openedAt))
 			a.client = cmp.Or(lastServedClient(f.sampled[s]), a.client)
 		} else {
@@ -119,14 +124,19 @@ func checkArrivals(f *Facts) (problems []status.Problem) {
 		f.routerValues(s.vip.Addr(), values)
 		values["machine"], values["machine"+problem.InChinese] = values["router"], values["router"+problem.InChinese]
 		if !a.stopped(f.At) {
-			values["rate"], values["usual"] = fmt.Sprintf("%.1f", a.volume.rate), fmt.Sprintf("%.1f", a.volume.usual())
+			values["rate"] = fmt.Sprintf("%.1f", a.volume.rate)
+			values["usual"] = fmt.Sprintf("%.1f", a.volume.usual())
 			problems = append(problems, f.describe(problem.TrafficFell, values))
 			continue
 		}
-		values["lasted"], values["client"], values["client"+problem.InChinese] = a.last.Sub(a.steady).Round(time.Second).String(), "a client", "客户端"
+		values["lasted"] = a.last.Sub(a.steady).Round(time.Second).String()
+		values["client"] = "a client"
+		values["client"+problem.InChinese] = "客户端"
 		if a.client.IsValid() {
-			values["client"], values["client"+problem.InChinese] = "a client such as "+a.client.String(), a.client.String()+" 等客户端"
-			values["machine"], values["machine"+problem.InChinese] = a.client.String(), ""
+			values["client"] = "a client such as " + a.client.String()
+			values["client"+problem.InChinese] = a.client.String() + " 等客户端"
+			values["machine"] = a.client.String()
+			values["machine"+problem.InChinese] = ""
 		}
 		problems = append(problems, f.describe(problem.TrafficStopped, values))
 	}

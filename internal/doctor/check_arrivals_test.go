@@ -25,7 +25,8 @@ func withRouter(s *site) {
 }
 
 func (r *router) echo(p probe.SYN) probe.Answer {
-	if r.echoes++; r.noHairpin || r.stale && p.To.Addr() == vip.Addr() {
+	r.echoes++
+	if r.noHairpin || r.stale && p.To.Addr() == vip.Addr() {
 		return probe.Answer{Outcome: probe.Silent}
 	}
 	if r.divertsTo != (probe.MAC{}) && p.To.Addr() == vip.Addr() {
@@ -52,7 +53,8 @@ func TestArrivals(t *testing.T) {
 	sampled := func(s *site) { clients(s); sampling(3, always(isServed))(s) }
 	retransmit := func(s *site) { s.conns[len(s.conns)-1].last = time.Now() }
 	steady := step{idle, clients, 20, ""}
-	stale, noHairpin := func(s *site) { s.router.stale = true }, func(s *site) { s.router.noHairpin = true }
+	stale := func(s *site) { s.router.stale = true }
+	noHairpin := func(s *site) { s.router.noHairpin = true }
 	for name, steps := range map[string][]step{
 		"it stops":                  {steady, {idle, idle, 6, ""}, {idle, idle, 3, stopped}, {idle, idle, 45, stopped}, {idle, idle, 10, ""}},
 		"after a long time":         {{idle, clients, 100, ""}, {idle, idle, 90, stopped}, {idle, idle, 15, ""}},
@@ -120,7 +122,8 @@ func TestRouterProbesAreRare(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := dr()
 			withRouter(s)
-			if run(t, s.watch(), s, row.traffic, 55*time.Second, row.noProbes); s.router.echoes != row.want {
+			run(t, s.watch(), s, row.traffic, 55*time.Second, row.noProbes)
+			if s.router.echoes != row.want {
 				t.Errorf("%s: %d echo requests, want %d", row.name, s.router.echoes, row.want)
 			}
 		})
@@ -148,7 +151,8 @@ func TestOneLookAtTheRouter(t *testing.T) {
 				t.Fatal(err)
 			}
 			f.routers = f.deliveries(nil)
-			if f.probeRouters(t.Context(), s, f.quietVIPs()); len(checkRouters(f)) != row.want {
+			f.probeRouters(t.Context(), s, f.quietVIPs())
+			if len(checkRouters(f)) != row.want {
 				t.Errorf("%s: got %v, want %d problems", name, checkRouters(f), row.want)
 			}
 		})
@@ -159,7 +163,8 @@ func TestDeliveryRemembersItsFirstFailure(t *testing.T) {
 	var d delivery
 	first := time.Now()
 	d.fail(first, false)
-	if d.fail(first.Add(time.Second), false); !d.failing.Equal(first) {
+	d.fail(first.Add(time.Second), false)
+	if !d.failing.Equal(first) {
 		t.Errorf("it fails since %v, want %v", d.failing, first)
 	}
 }
@@ -170,7 +175,8 @@ func TestRoutedVIPIsNotProbed(t *testing.T) {
 		s := dr()
 		withRouter(s)
 		s.host.Addresses[2].Interface = "lo"
-		if run(t, s.watch(), s, idle, 5*time.Second, false); s.router.echoes != 0 {
+		run(t, s.watch(), s, idle, 5*time.Second, false)
+		if s.router.echoes != 0 {
 			t.Errorf("%d echo requests, want none", s.router.echoes)
 		}
 	})

@@ -50,7 +50,8 @@ func checkBGP(f *Facts) (problems []status.Problem) {
 func checkAnnouncedMethods(f *Facts) (problems []status.Problem) {
 	for i := range f.Services {
 		s := &f.Services[i]
-		if at := slices.IndexFunc(s.Destinations, func(d lvs.Destination) bool { return d.Forwarding == lvs.Masquerade }); at >= 0 && s.Flags&lvs.ECMP != 0 {
+		at := slices.IndexFunc(s.Destinations, func(d lvs.Destination) bool { return d.Forwarding == lvs.Masquerade })
+		if at >= 0 && s.Flags&lvs.ECMP != 0 {
 			problems = append(problems, f.describe(problem.BGPTranslates, status.Values{
 				"service": s.ServiceKey.String(), "server": s.Destinations[at].Addr.String(), "method": s.Destinations[at].Forwarding.String(),
 			}))
@@ -81,7 +82,8 @@ func (h *Host) readLoop(bgp *bgpconf.BGP) {
 			if vip.Addr.Is4() == n.Addr.Addr().Is4() {
 				arriving.SrcAddr = n.Addr.Addr().AsSlice()
 			}
-			if onward, err := netlink.RouteGetWithOptions(vip.Addr.AsSlice(), arriving); err == nil && len(onward) > 0 && isToRouter(&onward[0]) {
+			onward, err := netlink.RouteGetWithOptions(vip.Addr.AsSlice(), arriving)
+			if err == nil && len(onward) > 0 && isToRouter(&onward[0]) {
 				h.loop = vip.Addr
 				return
 			}

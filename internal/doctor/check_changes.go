@@ -78,7 +78,8 @@ func (f *Facts) setUps(before map[placement]setUp) map[placement]setUp {
 			now := f.settingsOf(s)
 			now.toServer, now.toClients = cmp.Or(now.toServer, u.toServer), cmp.Or(now.toClients, u.toClients) // a route may be gone
 			if known && now != u.settings {
-				u.old, u.at = u.settings, f.At
+				u.old = u.settings
+				u.at = f.At
 			}
 			u.settings = now
 		}
@@ -101,7 +102,8 @@ func (f *Facts) afterChanges(setUps map[placement]setUp, problems []status.Probl
 		}
 		before, after := u.difference()
 		p := f.describe(problem.ServiceChanged, status.Values{"service": s.vip.String(), "before": before, "after": after})
-		if p.Since = u.at; !slices.ContainsFunc(found, func(other status.Problem) bool { return other.What == p.What }) {
+		p.Since = u.at
+		if !slices.ContainsFunc(found, func(other status.Problem) bool { return other.What == p.What }) {
 			found = append(found, p)
 		}
 	}

@@ -21,7 +21,8 @@ const recently = 15 * time.Second
 func checkLocalClients(f *Facts) (problems []status.Problem) {
 	checksViaVIP := slices.ContainsFunc(f.Services, func(s lvs.ServiceState) bool { return config.IsCheckMark(s.Mark) })
 	for _, s := range f.servers {
-		since, code := later(s.since, f.At.Add(-recently)), problem.ClientOnDirector
+		since := later(s.since, f.At.Add(-recently))
+		code := problem.ClientOnDirector
 		var stuck []handshake
 		switch {
 		case !s.serving(), s.forwarding == lvs.FullNAT:
@@ -30,7 +31,8 @@ func checkLocalClients(f *Facts) (problems []status.Problem) {
 			own := checksViaVIP || slices.ContainsFunc(*s.siblings, func(other *server) bool { return other.probed.forwarded == probe.Silent })
 			stuck = slices.DeleteFunc(s.local.stuck(f.At, since), func(h handshake) bool { return own && h.client != s.vip.Addr() })
 		case s.failures == 0 && !s.flooded():
-			stuck, code = s.near.stuck(f.At, since), problem.NATClientOnServerNetwork
+			stuck = s.near.stuck(f.At, since)
+			code = problem.NATClientOnServerNetwork
 			// With one network, near clients are usual, and the servers may have routes for them.
 			if !f.twoNetworks(s) && !slices.ContainsFunc(stuck, s.unanswered) && (!s.far.servedAt.After(since) || len(s.far.halfOpen) > 0) {
 				stuck = nil
@@ -53,7 +55,9 @@ func checkTunnelMTU(f *Facts) (problems []status.Problem) {
 		rounds = 4
 	)
 	type flow struct{ from, to netip.AddrPort }
-	tunnelled, last, count := map[netip.Addr]bool{}, map[flow]time.Time{}, map[flow]int{}
+	tunnelled := map[netip.Addr]bool{}
+	last := map[flow]time.Time{}
+	count := map[flow]int{}
 	for _, s := range f.servers {
 		if s.forwarding == lvs.Tunnel && s.protocol == lvs.TCP {
 			tunnelled[s.vip.Addr()] = true
@@ -68,7 +72,8 @@ func checkTunnelMTU(f *Facts) (problems []status.Problem) {
 			count[at] = 0
 		}
 		last[at] = i.At
-		if count[at]++; count[at] >= rounds && f.At.Sub(i.At) < recently {
+		count[at]++
+		if count[at] >= rounds && f.At.Sub(i.At) < recently {
 			values := status.Values{"service": i.To.String(), "client": i.From.Addr().String()}
 			f.routerValues(i.To.Addr(), values)
 			problems = append(problems, f.describe(problem.TunnelICMPFiltered, values))
@@ -84,7 +89,8 @@ func checkPersistence(f *Facts) (problems []status.Problem) {
 		s := &f.Services[i]
 		var templates, open, serving uint32
 		for _, d := range s.Destinations {
-			if templates += d.PersistConns; d.PersistConns > 0 {
+			templates += d.PersistConns
+			if d.PersistConns > 0 {
 				open = d.ActiveConns + d.InactConns
 			}
 			if d.Weight > 0 {
@@ -97,7 +103,8 @@ func checkPersistence(f *Facts) (problems []status.Problem) {
 				"client": "one client", "client" + problem.InChinese: "一个客户端",
 			}
 			if at := slices.IndexFunc(f.servers, func(rs *server) bool { return rs.service == s && rs.persistent.IsValid() }); at >= 0 {
-				values["client"], values["client"+problem.InChinese] = f.servers[at].persistent.String(), ""
+				values["client"] = f.servers[at].persistent.String()
+				values["client"+problem.InChinese] = ""
 			}
 			problems = append(problems, f.describe(problem.PersistenceOneClient, values))
 		}

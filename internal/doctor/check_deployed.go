@@ -55,10 +55,12 @@ func (f *Facts) examineDeployed(accepts func(netip.Addr) (bool, error)) ([]statu
 			}
 		}
 		if reached {
-			vips, ports = append(vips, vip.String()), append(ports, listeners("/proc/thread-self/net", vip)...)
+			vips = append(vips, vip.String())
+			ports = append(ports, listeners("/proc/thread-self/net", vip)...)
 		}
 	}
-	if slices.Sort(ports); len(vips) > 0 {
+	slices.Sort(ports)
+	if len(vips) > 0 {
 		open = append(open, fmt.Sprintf("%s (%s)", strings.Join(vips, ", "), strings.Join(slices.Compact(ports), "; ")))
 	}
 	if len(open) == 0 {

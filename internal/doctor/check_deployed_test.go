@@ -14,7 +14,9 @@ import (
 )
 
 func TestDeployedSite(t *testing.T) {
-	at, network, failure := vip.Addr(), netip.MustParsePrefix, errors.New("broken")
+	at := vip.Addr()
+	network := netip.MustParsePrefix
+	failure := errors.New("broken")
 	rule := func(deny bool, source string) lvs.AccessRule {
 		return lvs.AccessRule{Deny: deny, Source: network(source), VIP: at, Protocol: lvs.TCP, Port: 3306}
 	}
@@ -31,23 +33,45 @@ func TestDeployedSite(t *testing.T) {
 		edit func(*scene)
 		want string
 	}{
-		"closed":               {func(*scene) {}, ""},
-		"the filter is gone":   {func(s *scene) { s.accepts = true }, daemons},
-		"a BACKUP":             {func(s *scene) { s.accepts, s.Host = true, Host{} }, ""},
-		"a BACKUP with accept": {func(s *scene) { s.Config.VRRP.Instances[0].NoAccept, s.Host = false, Host{} }, daemons},
-		"the rules are gone":   {func(s *scene) { s.rules = nil }, database},
-		"of the reader":        {func(s *scene) { s.rules, s.deployed = nil, deployment{VIP: at, ReaderVIP: at, Closed: true} }, database},
-		"a rule too many":      {func(s *scene) { s.rules = append(s.rules, rule(false, "192.0.2.0/24")) }, database},
-		"ip_vs":                {func(s *scene) { s.IPVS, s.Access = true, nil }, ""},
-		"ip_vs without allow":  {func(s *scene) { s.IPVS, s.Config.VirtualServers[1].Restricted = true, false }, database},
-		"an older site":        {func(s *scene) { s.rules, s.deployed.Closed = nil, false }, "site_open 192.0.2.100:3306"},
-		"another site":         {func(s *scene) { s.rules, s.vips = nil, nil }, ""},
-		"no file":              {func(s *scene) { s.Config = nil }, ""},
-		"unknown rules":        {func(s *scene) { s.rulesErr = failure }, "read the access rules: broken"},
-		"no probe":             {func(s *scene) { s.probeErr = failure }, "probe 192.0.2.100: broken"},
+		"closed":             {func(*scene) {}, ""},
+		"the filter is gone": {func(s *scene) { s.accepts = true }, daemons},
+		"a BACKUP": {func(s *scene) {
+			s.accepts = true
+			s.Host = Host{}
+		}, ""},
+		"a BACKUP with accept": {func(s *scene) {
+			s.Config.VRRP.Instances[0].NoAccept = false
+			s.Host = Host{}
+		}, daemons},
+		"the rules are gone": {func(s *scene) { s.rules = nil }, database},
+		"of the reader": {func(s *scene) {
+			s.rules = nil
+			s.deployed = deployment{VIP: at, ReaderVIP: at, Closed: true}
+		}, database},
+		"a rule too many": {func(s *scene) { s.rules = append(s.rules, rule(false, "192.0.2.0/24")) }, database},
+		"ip_vs": {func(s *scene) {
+			s.IPVS = true
+			s.Access = nil
+		}, ""},
+		"ip_vs without allow": {func(s *scene) {
+			s.IPVS = true
+			s.Config.VirtualServers[1].Restricted = false
+		}, database},
+		"an older site": {func(s *scene) {
+			s.rules = nil
+			s.deployed.Closed = false
+		}, "site_open 192.0.2.100:3306"},
+		"another site": {func(s *scene) {
+			s.rules = nil
+			s.vips = nil
+		}, ""},
+		"no file":       {func(s *scene) { s.Config = nil }, ""},
+		"unknown rules": {func(s *scene) { s.rulesErr = failure }, "read the access rules: broken"},
+		"no probe":      {func(s *scene) { s.probeErr = failure }, "probe 192.0.2.100: broken"},
 	} {
 		s := &scene{rules: []lvs.AccessRule{rule(true, "0.0.0.0/0"), rule(false, "192.0.2.0/25")}}
-		s.deployed, s.vips = readDeployment(record), map[netip.Addr]vipState{at: s.vips[at]}
+		s.deployed = readDeployment(record)
+		s.vips = map[netip.Addr]vipState{at: s.vips[at]}
 		s.Config = loadConfig(t, instance("no_accept")+virtualServer("DR", "80", "80")+virtualServer("DR\nallow 192.0.2.0/25", "3306", "3306"))
 		s.Host = Host{Addresses: []Address{{network("192.0.2.100/32"), "eth0"}}, links: map[string]link{"eth0": {arp: true}}}
 		s.Access = func() ([]lvs.AccessRule, error) { return s.rules, s.rulesErr }

@@ -51,15 +51,20 @@ func checkDrops(f *Facts) (problems []status.Problem) {
 
 // dropProblem returns the code for drops that concern enough clients, or "". A rule is meant to deny new clients.
 func (f *Facts) dropProblem(d *drops, values status.Values) status.Code {
-	code, passed := dropCodes[d.last.Counter], f.passedSince(d.server, d.first.At)
-	regulars, client := 0, d.last.From.Addr()
+	code := dropCodes[d.last.Counter]
+	passed := f.passedSince(d.server, d.first.At)
+	regulars := 0
+	client := d.last.From.Addr()
 	for from := range d.repeated {
-		if at := f.known[clientKey{from.Addr(), d.server.vip}].connected; f.At.Sub(at) < regularFor || !at.IsZero() && passed == 0 {
-			regulars, client = regulars+1, from.Addr()
+		at := f.known[clientKey{from.Addr(), d.server.vip}].connected
+		if f.At.Sub(at) < regularFor || !at.IsZero() && passed == 0 {
+			regulars = regulars + 1
+			client = from.Addr()
 		}
 	}
 	byRule := code == problem.AccessDenies || code == problem.LimitDenies
-	if values["client"] = client.String(); byRule && passed > 0 || regulars < leastFailures {
+	values["client"] = client.String()
+	if byRule && passed > 0 || regulars < leastFailures {
 		values[problem.Tentative] = "true"
 	}
 	past := f.arrivals[d.server.service.ServiceKey.String()]
@@ -85,16 +90,20 @@ func (f *Facts) groupDrops() (groups []*drops) {
 		protocol lvs.Protocol
 		addr     netip.AddrPort
 	}
-	byKey, byEnd := map[key]*drops{}, map[end]*server{}
+	byKey := map[key]*drops{}
+	byEnd := map[end]*server{}
 	for _, s := range f.servers {
 		if s.service != nil && !f.vips[s.vip.Addr()].standby {
-			byEnd[end{s.protocol, s.vip}], byEnd[end{s.protocol, s.to}] = s, s
+			byEnd[end{s.protocol, s.vip}] = s
+			byEnd[end{s.protocol, s.to}] = s
 		}
 	}
 	for _, i := range f.incidents {
-		s, client := byEnd[end{i.Protocol, i.To}], i.From
+		s := byEnd[end{i.Protocol, i.To}]
+		client := i.From
 		if i.Server.IsValid() {
-			s, client = byEnd[end{i.Protocol, i.Server}], i.To
+			s = byEnd[end{i.Protocol, i.Server}]
+			client = i.To
 		}
 		if s == nil || dropCodes[i.Counter] == "" || f.At.Sub(i.At) >= recently {
 			continue
@@ -106,9 +115,11 @@ func (f *Facts) groupDrops() (groups []*drops) {
 		d := byKey[key{s.siblings, i.Counter}]
 		if d == nil {
 			d = &drops{server: s, first: i, began: map[netip.AddrPort]time.Time{}, repeated: map[netip.AddrPort]bool{}}
-			byKey[key{s.siblings, i.Counter}], groups = d, append(groups, d)
+			byKey[key{s.siblings, i.Counter}] = d
+			groups = append(groups, d)
 		}
-		if d.last = i; d.began[client].IsZero() {
+		d.last = i
+		if d.began[client].IsZero() {
 			d.began[client] = i.At
 		}
 		if i.At.Sub(d.began[client]) > handshakeTime*3/4 || i.Counter == "unreachable" || forgotten { // a refused client does not repeat
@@ -122,7 +133,8 @@ func (f *Facts) groupDrops() (groups []*drops) {
 // It returns at least 1 if a Watch has seen a UDP service forward packets.
 func (f *Facts) passedSince(s *server, since time.Time) (n int) {
 	if s.protocol != lvs.TCP {
-		if a := f.arrivals[s.service.ServiceKey.String()]; a == nil || a.last.After(since.Add(2*time.Second)) {
+		a := f.arrivals[s.service.ServiceKey.String()]
+		if a == nil || a.last.After(since.Add(2*time.Second)) {
 			return 1
 		}
 		return 0

@@ -24,11 +24,14 @@ func dropping(counter string, client byte, repeats bool, served int) func(*site)
 			from := netip.AddrPortFrom(netip.AddrFrom4([4]byte{203, 0, 113, client}), first)
 			i := Incident{At: time.Now(), Counter: counter, Protocol: s.Services[0].Protocol, From: from, To: vip}
 			if counter == "no_route" { // for a reply
-				i.From, i.To, i.Server = s.Services[0].Destinations[0].Addr, from, s.Services[0].Destinations[0].Addr
+				i.From = s.Services[0].Destinations[0].Addr
+				i.To = from
+				i.Server = s.Services[0].Destinations[0].Addr
 			}
 			incidents = append(incidents, i)
 		}
-		s.IncidentCount, s.Incidents = uint64(len(incidents)), func() ([]Incident, error) { return incidents, nil }
+		s.IncidentCount = uint64(len(incidents))
+		s.Incidents = func() ([]Incident, error) { return incidents, nil }
 	}
 }
 
@@ -114,7 +117,8 @@ func TestExpiredConnections(t *testing.T) {
 }
 
 func TestUDPPassesUnlessAWatchSawItStop(t *testing.T) {
-	s, since := dr(), time.Now()
+	s := dr()
+	since := time.Now()
 	s.Services[0].Protocol = lvs.UDP
 	f := &Facts{Director: s.Director, Host: s.host}
 	f.derive()

@@ -38,7 +38,8 @@ func TestWatchFullNAT(t *testing.T) {
 		}, []string{"local_address_unusable"}},
 		{"shared ports of a local address", farAway, func(s *site) { s.SharedPorts = true }, nil},
 		{"shared ports of the host's address", farAway, func(s *site) {
-			s.SharedPorts, s.Services[0].Local = true, lvs.LocalAddresses{}
+			s.SharedPorts = true
+			s.Services[0].Local = lvs.LocalAddresses{}
 		}, []string{"local_ports_shared"}},
 		{"no port", farAway, func(s *site) {
 			s.Incidents = func() ([]Incident, error) { return []Incident{{At: time.Now(), Counter: "no_port", To: vip}}, nil }
@@ -50,7 +51,8 @@ func TestWatchFullNAT(t *testing.T) {
 				s.Services[0].Local = lvs.NewLocalAddresses(local)
 				s.host.Addresses = append(s.host.Addresses, Address{netip.PrefixFrom(local, 32), "eth0"})
 				for _, m := range s.machines { // what DR and NAT need
-					m.lacksVIP, m.noRouteBack = true, true
+					m.lacksVIP = true
+					m.noRouteBack = true
 				}
 				row.fault(s)
 				seen, _ := run(t, s.watch(), s, from(row.client), 20*time.Second, false)
@@ -72,7 +74,8 @@ func TestSynProxyOff(t *testing.T) {
 }
 
 func TestIsPeers(t *testing.T) {
-	ours, others := netip.MustParseAddrPort("203.0.113.211:2000"), netip.MustParseAddrPort("203.0.113.212:2000")
+	ours := netip.MustParseAddrPort("203.0.113.211:2000")
+	others := netip.MustParseAddrPort("203.0.113.212:2000")
 	for _, test := range []struct {
 		name  string
 		own   lvs.LocalAddresses

@@ -38,11 +38,14 @@ func tallyOf(samples []sample) (t tally) {
 	for i, v := range samples {
 		switch {
 		case v.outcome == served && len(t.failures) > 0:
-			t.served, t.since = append(t.served, v), t.since+1
+			t.served = append(t.served, v)
+			t.since = t.since + 1
 		case !v.failed(), (v.outcome == waiting || v.outcome == denied) && i < lastServed:
 		case (v.outcome == unfinished || v.outcome == closedEmpty) && !v.regular && lastServed >= 0 && v.Began.Sub(samples[lastServed].Began) < 2*answerTime:
 		default:
-			if t.failures, t.since = append(t.failures, v), 0; v.regular {
+			t.failures = append(t.failures, v)
+			t.since = 0
+			if v.regular {
 				t.regular++
 			}
 		}
@@ -66,7 +69,8 @@ func (t *tally) failing() bool {
 // recovered reports whether far more connections in a row were served than between two failures. A stall shows late, so
 // these must have begun over a longer time than that takes.
 func (t *tally) recovered() bool {
-	between, last := len(t.served)-t.since, t.failures[len(t.failures)-1]
+	between := len(t.served) - t.since
+	last := t.failures[len(t.failures)-1]
 	if t.since < leastFailures+8*between/len(t.failures) {
 		return false
 	}
@@ -75,9 +79,11 @@ func (t *tally) recovered() bool {
 
 // commonest returns the failures that have the most frequent outcome.
 func (t *tally) commonest() []sample {
-	byOutcome, best := map[outcome][]sample{}, undecided
+	byOutcome := map[outcome][]sample{}
+	best := undecided
 	for _, v := range t.failures {
-		if byOutcome[v.outcome] = append(byOutcome[v.outcome], v); len(byOutcome[v.outcome]) >= len(byOutcome[best]) {
+		byOutcome[v.outcome] = append(byOutcome[v.outcome], v)
+		if len(byOutcome[v.outcome]) >= len(byOutcome[best]) {
 			best = v.outcome
 		}
 	}
@@ -140,11 +146,15 @@ var outcomeCodes = map[outcome]status.Code{
 
 // aboutOutcomes returns the problem for the commonest failure at one server, or at several alike.
 func (f *Facts) aboutOutcomes(servers []*server, t *tally) status.Problem {
-	failures, s := t.commonest(), servers[0]
+	failures := t.commonest()
+	s := servers[0]
 	last := failures[len(failures)-1]
-	code, values := outcomeCodes[last.outcome], f.tallyValues(servers, t)
-	values["client"], values["status"] = last.Client.Addr().String(), last.FromServer.Status
-	values["port"], values["vport"] = strconv.Itoa(int(last.Destination.Port())), strconv.Itoa(int(last.Virtual.Port()))
+	code := outcomeCodes[last.outcome]
+	values := f.tallyValues(servers, t)
+	values["client"] = last.Client.Addr().String()
+	values["status"] = last.FromServer.Status
+	values["port"] = strconv.Itoa(int(last.Destination.Port()))
+	values["vport"] = strconv.Itoa(int(last.Virtual.Port()))
 	values["url"] = "http://" + last.Destination.String() + "/"
 	if last.outcome == closedEmpty && s.service.Flags&lvs.ProxyProtocol != 0 {
 		code = problem.ProxyProtocolRejected
@@ -164,7 +174,9 @@ func (f *Facts) aboutOutcomes(servers []*server, t *tally) status.Problem {
 
 func (f *Facts) aboutClient(client netip.Addr, servers []*server, t *tally) status.Problem {
 	values := f.tallyValues(servers, t)
-	values["client"], values["machine"], values["machine"+problem.InChinese] = client.String(), client.String(), ""
+	values["client"] = client.String()
+	values["machine"] = client.String()
+	values["machine"+problem.InChinese] = ""
 	return f.describe(problem.ClientFails, values)
 }
 
@@ -184,10 +196,13 @@ func (f *Facts) tallyValues(servers []*server, t *tally) status.Values {
 		addresses = append(addresses, "...")
 	}
 	f.routerValues(s.vip.Addr(), values)
-	if values["servers"] = strings.Join(addresses, ", "); len(servers) == 1 {
+	values["servers"] = strings.Join(addresses, ", ")
+	if len(servers) == 1 {
 		f.serverValues(s.to.Addr(), values)
 		return values
 	}
-	values["server"], values["server"+problem.InChinese], values["machine"] = "its servers", "后端服务器", f.name(s.to.Addr())
+	values["server"] = "its servers"
+	values["server"+problem.InChinese] = "后端服务器"
+	values["machine"] = f.name(s.to.Addr())
 	return values
 }

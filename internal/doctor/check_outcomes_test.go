@@ -54,8 +54,10 @@ func sampling(perSecond int, p pattern) func(*site) {
 		for range perSecond {
 			n := len(s.samples)
 			exchange, client := p(n)
-			c, d := sampleOf(exchange, netip.AddrFrom4([4]byte{203, 0, 113, client}), time.Now()), s.Services[0].Destinations[n%3]
-			c.Destination, c.Forwarding = d.Addr, d.Forwarding
+			c := sampleOf(exchange, netip.AddrFrom4([4]byte{203, 0, 113, client}), time.Now())
+			d := s.Services[0].Destinations[n%3]
+			c.Destination = d.Addr
+			c.Forwarding = d.Forwarding
 			s.samples = append(s.samples, c)
 			s.Services[0].Stats.InPkts++
 		}
@@ -85,10 +87,13 @@ const (
 func TestSampledOutcomes(t *testing.T) {
 	proxied := func(s *site) { s.Services[0].Flags |= lvs.ProxyProtocol }
 	oneWay := leavesAfter(time.Minute, sides(request(0, fin, opening("<13>")), unseen))
-	status500, status400 := sides(request(0), answer("500")), sides(request(0), answer("400"))
-	isGreeted, ungreeted := sides(lvs.Side{SYNs: 1, ACK: true, Acked: 80, Greeted: true}, unseen), leavesAfter(time.Second, sides(lvs.Side{SYNs: 1, ACK: true, FIN: true}, unseen))
+	status500 := sides(request(0), answer("500"))
+	status400 := sides(request(0), answer("400"))
+	isGreeted := sides(lvs.Side{SYNs: 1, ACK: true, Acked: 80, Greeted: true}, unseen)
+	ungreeted := leavesAfter(time.Second, sides(lvs.Side{SYNs: 1, ACK: true, FIN: true}, unseen))
 	late := edited(isServed, func(c *lvs.Side, _ time.Time) { c.Waited = answerTime })
-	status404, isMute := sides(request(0), answer("404")), sides(lvs.Side{SYNs: 1, ACK: true}, unseen)
+	status404 := sides(request(0), answer("404"))
+	isMute := sides(lvs.Side{SYNs: 1, ACK: true}, unseen)
 	oneClient := func(n int) (exchange, byte) { return []exchange{isServed, isStuck}[n%2], byte(10 + n%2) }
 	for _, row := range []struct {
 		name          string
@@ -260,7 +265,8 @@ func TestOneStuckClientIsAWarning(t *testing.T) {
 		s.machines[1].off = true
 		for _, want := range []string{"warning", "warning", "critical"} {
 			from(farAway)(s)
-			if run(t, w, s, idle, 7*time.Second, false); outline(t, w) != want+" server_unreachable 192.0.2.12" {
+			run(t, w, s, idle, 7*time.Second, false)
+			if outline(t, w) != want+" server_unreachable 192.0.2.12" {
 				t.Errorf("got %q, want a %s", outline(t, w), want)
 			}
 		}

@@ -52,12 +52,14 @@ func checkPortReuse(f *Facts) (problems []status.Problem) {
 		if f.LocalPorts == 0 || !s.usesLocalPorts() || s.to.Port() == 0 || !f.remote(s) {
 			continue
 		}
-		key, local := pair{to: s.to}, s.localAddresses()
+		key := pair{to: s.to}
+		local := s.localAddresses()
 		if len(local) > 0 {
 			key.local = local[0]
 		}
 		ports := f.LocalPorts * max(len(local), 1)
-		if conns[key] += s.lastMinute(); conns[key] > uint64(ports) {
+		conns[key] += s.lastMinute()
+		if conns[key] > uint64(ports) {
 			problems = append(problems, f.describe(problem.LocalPortsReused, status.Values{
 				"service": s.vip.String(), "server": s.to.String(), "ports": strconv.Itoa(ports),
 			}))

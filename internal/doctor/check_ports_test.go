@@ -20,9 +20,11 @@ func fullNATFacts(services int, local ...netip.Addr) *Facts {
 func TestPortReuse(t *testing.T) {
 	t.Parallel()
 	perSecond := func(n uint64) func(uint64) uint64 { return func(s uint64) uint64 { return 5000 + n*s } }
-	a, b := netip.MustParseAddr("198.51.100.200"), netip.MustParseAddr("198.51.100.201")
+	a := netip.MustParseAddr("198.51.100.200")
+	b := netip.MustParseAddr("198.51.100.201")
 	apart, udp := fullNATFacts(2, a), fullNATFacts(1)
-	apart.servers[1].service.Local, udp.servers[0].protocol = lvs.NewLocalAddresses(b), lvs.UDP
+	apart.servers[1].service.Local = lvs.NewLocalAddresses(b)
+	udp.servers[0].protocol = lvs.UDP
 	for name, row := range map[string]struct {
 		*Facts
 		conns func(second uint64) uint64
@@ -54,7 +56,8 @@ func TestPortReuseInOneLook(t *testing.T) {
 	t.Parallel()
 	for stats, want := range map[lvs.Stats]int{{Conns: 601, Rate: lvs.Rate{CPS: 11}}: 1, {Conns: 600, Rate: lvs.Rate{CPS: 11}}: 0, {Conns: 601, Rate: lvs.Rate{CPS: 10}}: 0} {
 		f := fullNATFacts(1)
-		if f.servers[0].dest.Stats = stats; len(checkPortReuse(f)) != want {
+		f.servers[0].dest.Stats = stats
+		if len(checkPortReuse(f)) != want {
 			t.Errorf("%+v: want %d problems", stats, want)
 		}
 	}

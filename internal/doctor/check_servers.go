@@ -50,7 +50,8 @@ func (f *Facts) weigh(code status.Code, s *server, values status.Values) status.
 		return problem.UDPUnproven
 	}
 	hung := f.hung(s) && s.halfOpen() >= leastFailures
-	if s.clientsFail = s.clientsFail || hung || s.udp.silent(f.At) || len(tallyOf(f.sampled[s]).failures) >= leastFailures; !s.clientsFail {
+	s.clientsFail = s.clientsFail || hung || s.udp.silent(f.At) || len(tallyOf(f.sampled[s]).failures) >= leastFailures
+	if !s.clientsFail {
 		values[problem.Tentative] = "true"
 	}
 	return code
@@ -145,7 +146,8 @@ func (f *Facts) inferredCause(s *server, values status.Values) status.Code {
 	if len(stuck) == 0 {
 		return ""
 	}
-	values["count"], values["client"] = strconv.Itoa(len(stuck)), stuck[0].client.String()
+	values["count"] = strconv.Itoa(len(stuck))
+	values["client"] = stuck[0].client.String()
 	unanswered := slices.DeleteFunc(slices.Clone(stuck), func(h handshake) bool { return !s.unanswered(h) })
 	switch nat := s.forwarding == lvs.Masquerade; {
 	case s.probed.at.IsZero() && !f.probing && s.looksReal(stuck):
@@ -168,7 +170,8 @@ func (f *Facts) inferredCause(s *server, values status.Values) status.Code {
 // other client since. A scanner repeats its SYNs once or twice; real clients keep trying, or keep coming.
 func (s *server) mayBeScan(stuck []handshake) bool {
 	const burst = 2500 * time.Millisecond
-	if stuck = slices.DeleteFunc(slices.Clone(stuck), func(h handshake) bool { return !h.repeated() }); len(stuck) == 0 {
+	stuck = slices.DeleteFunc(slices.Clone(stuck), func(h handshake) bool { return !h.repeated() })
+	if len(stuck) == 0 {
 		return false
 	}
 	first := slices.MinFunc(stuck, func(a, b handshake) int { return a.first.Compare(b.first) }).first
@@ -181,7 +184,8 @@ func (s *server) mayBeScan(stuck []handshake) bool {
 // scheduler spreads it over all servers.
 func (s *server) looksReal(stuck []handshake) bool {
 	const outnumber = 20
-	repeated, severalClients := 0, false
+	repeated := 0
+	severalClients := false
 	for _, h := range stuck {
 		if h.repeated() {
 			repeated++

@@ -24,16 +24,19 @@ func (s *server) countUDP(now time.Time) {
 	if s.protocol != lvs.UDP || !s.forwarding.Translates() || s.service == nil || s.service.Flags&lvs.OnePacket != 0 {
 		return
 	}
-	d, stats := &s.udp, &s.dest.Stats
+	d := &s.udp
+	stats := &s.dest.Stats
 	switch {
 	case stats.OutPkts > d.out:
-		if d.asked = nil; 2*stats.OutPkts >= stats.InPkts {
+		d.asked = nil
+		if 2*stats.OutPkts >= stats.InPkts {
 			d.repliedAt = now
 		}
 	case stats.InPkts > d.in && (!d.repliedAt.IsZero() || slices.Contains(answeredUDP, s.vip.Port())):
 		d.asked = append(d.asked[max(len(d.asked)+1-silentPolls, 0):], now)
 	}
-	d.in, d.out = stats.InPkts, stats.OutPkts
+	d.in = stats.InPkts
+	d.out = stats.OutPkts
 }
 
 func (d *udpHistory) silent(now time.Time) bool {

@@ -13,7 +13,8 @@ func TestUDPReplies(t *testing.T) {
 	exchange := func(requests, replies uint64) func(*site) {
 		return func(s *site) {
 			stats := &s.Services[0].Destinations[1].Stats
-			stats.InPkts, stats.OutPkts = stats.InPkts+requests, stats.OutPkts+replies
+			stats.InPkts = stats.InPkts + requests
+			stats.OutPkts = stats.OutPkts + replies
 		}
 	}
 	const silent = " udp_unanswered 198.51.100.12"
@@ -37,7 +38,8 @@ func TestUDPReplies(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := row.site()
-			s.Services[0].Protocol, s.Services[0].Addr = lvs.UDP, netip.AddrPortFrom(vip.Addr(), row.port)
+			s.Services[0].Protocol = lvs.UDP
+			s.Services[0].Addr = netip.AddrPortFrom(vip.Addr(), row.port)
 			w := s.watch()
 			run(t, w, s, row.before, 6*time.Second, false)
 			run(t, w, s, row.after, row.seconds*time.Second, false)

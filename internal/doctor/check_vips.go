@@ -46,7 +46,8 @@ func checkVIPs(f *Facts) (problems []status.Problem) {
 func (f *Facts) placement(vip netip.Addr, values status.Values) status.Code {
 	state := f.vips[vip]
 	if state.leftToPeer() && (state.exposed || f.Host.announces(vip) != "") {
-		values["instance"], values["state"] = state.router.Name, state.router.State
+		values["instance"] = state.router.Name
+		values["state"] = state.router.State
 		values["interface"], values["command"] = f.strayVIP(vip)
 		return problem.VIPOnBackup
 	}
@@ -72,7 +73,8 @@ const hideFromARP = "sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.
 // strayVIP returns the interface that has a VIP of another director, and the command that ends its ARP answers. A host that
 // is also a real server needs the address, and a local route may cover other addresses, so these are only hidden.
 func (f *Facts) strayVIP(vip netip.Addr) (device, command string) {
-	if device = f.Host.announces(vip); device == "" {
+	device = f.Host.announces(vip)
+	if device == "" {
 		at := slices.IndexFunc(f.Host.Addresses, func(a Address) bool { return a.Prefix.Addr() == vip })
 		if at < 0 {
 			return f.Host.routes[vip].device, hideFromARP
@@ -106,7 +108,8 @@ func (f *Facts) rival(vip netip.Addr, mac probe.MAC, values status.Values) statu
 // serverWith returns the server that has a MAC, and that has a VIP for DR or TUN; or nil.
 func (f *Facts) serverWith(vip netip.Addr, mac probe.MAC) *server {
 	for _, s := range f.servers {
-		if own, known := f.macs[s.to.Addr()]; known && own == mac && s.vip.Addr() == vip && !s.forwarding.Translates() {
+		own, known := f.macs[s.to.Addr()]
+		if known && own == mac && s.vip.Addr() == vip && !s.forwarding.Translates() {
 			return s
 		}
 	}
@@ -129,7 +132,9 @@ func (f *Facts) filtersVRRP(vip netip.Addr, values status.Values) bool {
 	}
 	rule, denied := f.Firewall.Denies(advert)
 	if denied {
-		values["instance"], values["rule"], values["text"] = in.Name, rule.Name(), rule.Text
+		values["instance"] = in.Name
+		values["rule"] = rule.Name()
+		values["text"] = rule.Text
 	}
 	return denied
 }

@@ -18,12 +18,15 @@ func checkWay(f *Facts) (problems []status.Problem) {
 			continue
 		}
 		r, routed := f.Host.routes[s.to.Addr()]
-		way, inChinese := "the way to them leads out of "+r.device, "去往它们的报文从 "+r.device+" 发出"
+		way := "the way to them leads out of " + r.device
+		inChinese := "去往它们的报文从 " + r.device + " 发出"
 		switch {
 		case !routed:
-			way, inChinese = "the director has no route to "+s.to.Addr().String(), "调度器没有到 "+s.to.Addr().String()+" 的路由"
+			way = "the director has no route to " + s.to.Addr().String()
+			inChinese = "调度器没有到 " + s.to.Addr().String() + " 的路由"
 		case r.gateway.IsValid():
-			way, inChinese = way+" to the router "+r.gateway.String(), inChinese+"，经过路由器 "+r.gateway.String()
+			way = way + " to the router " + r.gateway.String()
+			inChinese = inChinese + "，经过路由器 " + r.gateway.String()
 		}
 		problems = append(problems, f.describe(problem.ServersCutOff, status.Values{
 			"service": s.vip.String(), "vip": s.vip.Addr().String(), "first": s.to.Addr().String(), "count": strconv.Itoa(len(*s.siblings)),

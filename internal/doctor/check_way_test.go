@@ -29,9 +29,11 @@ func TestWayToSilentServers(t *testing.T) {
 		for i, reason := range row.reasons {
 			pool.Servers = append(pool.Servers, status.ServerStatus{Address: s.Services[0].Destinations[i].Addr, Alive: reason == "", Reason: reason})
 		}
-		s.Pools, s.Services[0].Destinations = []status.VirtualStatus{pool}, nil
+		s.Pools = []status.VirtualStatus{pool}
+		s.Services[0].Destinations = nil
 		row.edit(s)
-		f, got := &Facts{Director: s.Director, Host: s.host}, ""
+		f := &Facts{Director: s.Director, Host: s.host}
+		got := ""
 		f.derive()
 		for _, p := range checkWay(f) {
 			got += p.Evidence

@@ -21,9 +21,12 @@ func checkWeights(f *Facts) (problems []status.Problem) {
 	for i := range f.Services {
 		s := &f.Services[i]
 		key := s.Text()
-		pool, name, expected := pools[key], key, true
+		pool := pools[key]
+		name := key
+		expected := true
 		if pool != nil { // the verdict reports a pool that knows it has no server
-			name, expected = pool.Name, slices.ContainsFunc(pool.Servers, func(rs status.ServerStatus) bool { return rs.Weight > 0 })
+			name = pool.Name
+			expected = slices.ContainsFunc(pool.Servers, func(rs status.ServerStatus) bool { return rs.Weight > 0 })
 		}
 		if expected && !slices.ContainsFunc(s.Destinations, func(d lvs.Destination) bool { return d.Weight > 0 }) {
 			problems = append(problems, f.describe(problem.NoServer, status.Values{"service": name, "count": strconv.Itoa(len(s.Destinations))}))
@@ -51,7 +54,8 @@ func configured(pool *status.VirtualStatus, d lvs.Destination) *status.ServerSta
 		return nil
 	}
 	for i := range pool.Servers {
-		if rs := &pool.Servers[i]; rs.Address == d.Addr || !d.Forwarding.Translates() && rs.Address.Addr() == d.Addr.Addr() {
+		rs := &pool.Servers[i]
+		if rs.Address == d.Addr || !d.Forwarding.Translates() && rs.Address.Addr() == d.Addr.Addr() {
 			return rs
 		}
 	}

@@ -29,7 +29,10 @@ func TestWatchComparesThePoolsWithTheDataPath(t *testing.T) {
 			}
 		}, ""},
 		{"added by hand", 0, 5 * time.Second, func(s *site) { s.Pools = nil }, ""},
-		{"added by hand and empty", 0, 5 * time.Second, func(s *site) { s.Pools, s.Services[0].Destinations = nil, nil }, "no_server"},
+		{"added by hand and empty", 0, 5 * time.Second, func(s *site) {
+			s.Pools = nil
+			s.Services[0].Destinations = nil
+		}, "no_server"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -39,7 +42,8 @@ func TestWatchComparesThePoolsWithTheDataPath(t *testing.T) {
 					d := &s.Services[0].Destinations[i]
 					s.Pools[0].Servers = append(s.Pools[0].Servers, status.ServerStatus{Address: d.Addr, Forwarding: "Route", Alive: true, Weight: 1})
 					if i < row.drained {
-						d.Weight, d.Drain = 0, true
+						d.Weight = 0
+						d.Drain = true
 					}
 				}
 				row.edit(s)
@@ -61,7 +65,8 @@ func TestFewStuckHandshakesAreAGap(t *testing.T) {
 	}
 	began := f.At.Add(-5 * time.Second)
 	f.servers[1].far.halfOpen = []handshake{{farAway, began, began}}
-	if gaps := f.unproven(); len(gaps) != 1 || gaps[0].Server != s.machines[1].addr || !strings.Contains(gaps[0].English, "stuck") {
+	gaps := f.unproven()
+	if len(gaps) != 1 || gaps[0].Server != s.machines[1].addr || !strings.Contains(gaps[0].English, "stuck") {
 		t.Errorf("got %v, want the server with the stuck handshake", gaps)
 	}
 }

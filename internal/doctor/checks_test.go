@@ -51,7 +51,8 @@ func TestChecks(t *testing.T) {
 		return func(f *Facts) {
 			f.Services[0].Flags = lvs.Persistent
 			for i, n := range templates {
-				f.Services[0].Destinations[i].PersistConns, f.Services[0].Destinations[i].InactConns = n, 20
+				f.Services[0].Destinations[i].PersistConns = n
+				f.Services[0].Destinations[i].InactConns = 20
 			}
 		}
 	}
@@ -69,7 +70,10 @@ func TestChecks(t *testing.T) {
 		{"BACKUP that is a server", instance(""), dr(), func(f *Facts) { inState("BACKUP")(f); f.Host.Addresses[2].Interface = "lo" }, nil},
 		{"nopreempt", instance("state MASTER\nnopreempt"), dr(), inState("MASTER"), []string{"nopreempt_ignored: "}},
 		{"another port", virtualServer("DR", "80", "8080"), dr(), inState(""), []string{"port_not_translated: "}},
-		{"ip_vs without the VIP", "", dr(), func(f *Facts) { f.IPVS, f.Host.Addresses = true, f.Host.Addresses[:2] }, []string{"vip_not_held: ip address add 192.0.2.100/32 dev eth0"}},
+		{"ip_vs without the VIP", "", dr(), func(f *Facts) {
+			f.IPVS = true
+			f.Host.Addresses = f.Host.Addresses[:2]
+		}, []string{"vip_not_held: ip address add 192.0.2.100/32 dev eth0"}},
 		{"repeated too big", "", tun(), tooBig(1500, 1300, 900, 100), []string{"tunnel_icmp_filtered: "}},
 		{"one window too big", "", tun(), tooBig(103, 102, 101, 100), nil},
 		{"one persistent client", "", dr(), persistent(1), []string{"persistence_one_client: "}},
@@ -78,7 +82,8 @@ func TestChecks(t *testing.T) {
 		{"another director's next hop", announcing("next_hop 192.0.2.2"), dr(), inState(""), []string{"bgp_next_hop: "}},
 		{"forwarded VIP", announcing(""), dr(), func(f *Facts) { f.Host.loop = vip.Addr() }, []string{"bgp_loop: ip address add 192.0.2.100/32 dev lo"}},
 		{"mark with a rule", "", dr(), func(f *Facts) {
-			f.Services[0].ServiceKey, f.Marks = lvs.ServiceKey{Mark: 3, Family: lvs.IPv4}, []lvs.MarkRule{{Value: 1, Mask: 1}, {Value: 2, Mask: 2}}
+			f.Services[0].ServiceKey = lvs.ServiceKey{Mark: 3, Family: lvs.IPv4}
+			f.Marks = []lvs.MarkRule{{Value: 1, Mask: 1}, {Value: 2, Mask: 2}}
 		}, nil},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -15,7 +15,8 @@ const clientsRemembered = 5 * time.Minute
 func (f *Facts) Clients() status.Clients {
 	connected := func(d lvs.Destination) bool { return d.ActiveConns > 0 || d.InactConns > 0 }
 	for i := range f.Services {
-		if s := &f.Services[i]; s.Stats.InPkts > 0 && !f.standsBy(s) && slices.ContainsFunc(s.Destinations, connected) {
+		s := &f.Services[i]
+		if s.Stats.InPkts > 0 && !f.standsBy(s) && slices.ContainsFunc(s.Destinations, connected) {
 			return status.ClientsSeen
 		}
 	}
@@ -58,7 +59,8 @@ func (w *clientWatch) update(f *Facts) status.Clients {
 	if w.polled && packets > w.packets || !w.polled && f.Clients() == status.ClientsSeen {
 		w.seenAt = f.At
 	}
-	w.polled, w.packets = true, packets
+	w.polled = true
+	w.packets = packets
 	none := f.noClients()
 	if none == status.ClientsNone && f.At.Sub(w.seenAt) < clientsRemembered {
 		return status.ClientsSeen

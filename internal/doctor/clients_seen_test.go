@@ -35,7 +35,8 @@ func TestClientsSeen(t *testing.T) {
 			f := &Facts{At: time.Unix(int64(p.second), 0), vips: map[netip.Addr]vipState{}}
 			for i, text := range []string{"192.0.2.100:80", "192.0.2.101:80"} {
 				s := lvs.ServiceState{Destinations: []lvs.Destination{{ActiveConns: p.active, InactConns: p.inactive}}}
-				s.Addr, s.Stats.InPkts = netip.MustParseAddrPort(text), p.packets
+				s.Addr = netip.MustParseAddrPort(text)
+				s.Stats.InPkts = p.packets
 				f.Services, f.vips[s.Addr.Addr()] = append(f.Services, s), vipState{standby: i < p.standby}
 			}
 			if got := w.update(f); got != p.want {
@@ -47,7 +48,8 @@ func TestClientsSeen(t *testing.T) {
 		t.Errorf("without a service: got %q", got)
 	}
 	marked := &Facts{Director: Director{Services: make([]lvs.ServiceState, 1)}}
-	if marked.Services[0].Mark = 1; marked.Clients() != none {
+	marked.Services[0].Mark = 1
+	if marked.Clients() != none {
 		t.Errorf("a mark whose VIPs are unknown: got %q", marked.Clients())
 	}
 }

@@ -96,7 +96,8 @@ func Examine(ctx context.Context, source Source, o Options) (*Report, error) {
 	}
 	soon, cancel := context.WithTimeout(ctx, rulesTimeout)
 	defer cancel()
-	if f.Firewall, err = firewall.Read(soon); err != nil && soon.Err() != nil {
+	f.Firewall, err = firewall.Read(soon)
+	if err != nil && soon.Err() != nil {
 		r.Unknown = append(r.Unknown, Gap{English: "netfilter's rules took too long to read", Chinese: "读取 netfilter 规则超时", Unfinished: true})
 	} else {
 		note("netfilter's rules", "netfilter 规则", err)
@@ -126,13 +127,15 @@ func Examine(ctx context.Context, source Source, o Options) (*Report, error) {
 	if len(seen) > 0 {
 		_ = sleep.For(ctx, secondLook-time.Since(began)) // we return ctx.Err() below
 	}
-	if f.At = time.Now(); err == nil {
+	f.At = time.Now()
+	if err == nil {
 		_, err = f.look(source, f.At, seen)
 		note("the connections", "连接表", err)
 	}
 	f.readIncidents()
 	note("the sampled connections", "抽样的连接", f.readSamples())
-	r.Problems, r.Unknown = f.judge(o.Checks...), append(r.Unknown, f.unproven()...)
+	r.Problems = f.judge(o.Checks...)
+	r.Unknown = append(r.Unknown, f.unproven()...)
 	return r, ctx.Err()
 }
 
@@ -176,7 +179,8 @@ func (f *Facts) derive() {
 func openNetwork(arpOnly bool) (network, error) { return probe.Open(arpOnly) }
 
 func (f *Facts) probe(ctx context.Context, open func(arpOnly bool) (network, error), servers []*server, vips, routed []netip.Addr) error {
-	if f.probing = true; len(servers)+len(vips)+len(routed) == 0 {
+	f.probing = true
+	if len(servers)+len(vips)+len(routed) == 0 {
 		return nil
 	}
 	n, err := open(len(servers)+len(routed) == 0 && !slices.ContainsFunc(vips, netip.Addr.Is6))
@@ -209,7 +213,8 @@ func (f *Facts) judge(more ...Check) (problems []status.Problem) {
 	add := func(found []status.Problem) {
 		for _, p := range found {
 			if !seen[p.What] {
-				seen[p.What], problems = true, append(problems, p)
+				seen[p.What] = true
+				problems = append(problems, p)
 			}
 		}
 	}

@@ -60,11 +60,13 @@ type Director struct {
 
 // SetMachines fills in Names and Senders from a director's snapshot. Call it after setting Config.
 func (d *Director) SetMachines(s *status.Snapshot) {
-	d.Names, d.Senders = map[netip.Addr]string{}, map[netip.Addr]bool{}
+	d.Names = map[netip.Addr]string{}
+	d.Senders = map[netip.Addr]bool{}
 	for i := range s.Machines {
 		m := &s.Machines[i]
 		for _, a := range m.Addresses {
-			if d.Senders[a] = true; m.Name != m.Addresses[0].String() {
+			d.Senders[a] = true
+			if m.Name != m.Addresses[0].String() {
 				d.Names[a] = m.Name
 			}
 		}

@@ -96,7 +96,9 @@ func (h *Host) defaultRoute(like netip.Addr) route { return h.routes[elsewhere(l
 // readHost returns the links and the usable addresses of the calling thread's network namespace.
 func readHost() (Host, error) {
 	h := Host{links: map[string]link{}, held: map[netip.Addr]bool{}, routes: map[netip.Addr]route{}}
-	h.Name, h.onLink, h.found = namespace.Machine(), map[linkAddress]bool{}, map[netip.Addr]route{}
+	h.Name = namespace.Machine()
+	h.onLink = map[linkAddress]bool{}
+	h.found = map[netip.Addr]route{}
 	h.filtered = map[netip.Addr]bool{}
 	links, err := rtnl.Links()
 	if err != nil {
@@ -110,7 +112,8 @@ func readHost() (Host, error) {
 			found.MAC = probe.MAC(a.HardwareAddr)
 			found.arp = a.Flags&net.FlagUp != 0 && a.RawFlags&(unix.IFF_NOARP|unix.IFF_LOOPBACK) == 0
 		}
-		names[a.Index], h.links[a.Name] = a.Name, found
+		names[a.Index] = a.Name
+		h.links[a.Name] = found
 	}
 	addresses, err := rtnl.Addresses(nil, netlink.FAMILY_ALL)
 	if err != nil {

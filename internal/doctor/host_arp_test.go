@@ -34,7 +34,8 @@ func TestHiddenVIPOnBackup(t *testing.T) {
 	} {
 		s := dr()
 		f := &Facts{Director: s.Director, Host: s.host}
-		f.Config, f.Routers = loadConfig(t, instance("")), []status.RouterStatus{{Name: "VI_1", State: row.state}}
+		f.Config = loadConfig(t, instance(""))
+		f.Routers = []status.RouterStatus{{Name: "VI_1", State: row.state}}
 		row.edit(f)
 		f.derive()
 		f.findExposed(func(_ netip.Addr, device string) bool { return row.answers && device == "eth0" })

@@ -21,12 +21,14 @@ func listeners(folder string, addr netip.Addr) (lists []string) {
 		for line := range strings.Lines(string(v4) + string(v6)) {
 			if words := strings.Fields(line); len(words) > 3 && words[3] == protocol.state {
 				host, hex, _ := strings.Cut(words[1], ":")
-				if port, err := strconv.ParseUint(hex, 16, 16); err == nil && (host == own || strings.Trim(host, "0") == "") {
+				port, err := strconv.ParseUint(hex, 16, 16)
+				if err == nil && (host == own || strings.Trim(host, "0") == "") {
 					ports = append(ports, port)
 				}
 			}
 		}
-		if slices.Sort(ports); len(ports) > 0 {
+		slices.Sort(ports)
+		if len(ports) > 0 {
 			lists = append(lists, strings.ToUpper(protocol.name)+" "+strings.ReplaceAll(strings.Trim(fmt.Sprint(slices.Compact(ports)), "[]"), " ", ", "))
 		}
 	}

@@ -71,7 +71,9 @@ func progressOf(s *lvs.Sample, now time.Time) outcome {
 	if o := lossOutcome(s, now); o != undecided {
 		return o
 	}
-	asked, direct, left := later(client.SentAt, s.Began), server.Packets == 0, client.FIN || client.RST
+	asked := later(client.SentAt, s.Began)
+	direct := server.Packets == 0
+	left := client.FIN || client.RST
 	switch {
 	case server.Bytes > 0:
 		return answerOutcome(server)

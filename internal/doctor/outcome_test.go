@@ -14,7 +14,9 @@ type exchange func(began time.Time) (client, server lvs.Side)
 func sides(client, server lvs.Side) exchange {
 	return func(began time.Time) (lvs.Side, lvs.Side) {
 		c, s := client, server
-		c.Packets, c.SentAt, c.LastAt = max(c.Packets, 1), began, began
+		c.Packets = max(c.Packets, 1)
+		c.SentAt = began
+		c.LastAt = began
 		if s != (lvs.Side{}) {
 			s.Packets = 1
 		}
@@ -38,7 +40,10 @@ func gap(s *lvs.Side) { s.Gap = true }
 func opening(text string) func(*lvs.Side) { return func(s *lvs.Side) { s.Opening = text } }
 
 func repeats(n, size int) func(*lvs.Side) {
-	return func(s *lvs.Side) { s.Repeats, s.RepeatSize = n, size }
+	return func(s *lvs.Side) {
+		s.Repeats = n
+		s.RepeatSize = size
+	}
 }
 
 func answer(status string, edits ...func(*lvs.Side)) lvs.Side {
@@ -68,7 +73,11 @@ func lasts(d time.Duration, s exchange) exchange {
 }
 
 func losses(resent, gaps, packets int) func(*lvs.Side) {
-	return func(s *lvs.Side) { s.Resent, s.Gaps, s.Packets = resent, gaps, packets }
+	return func(s *lvs.Side) {
+		s.Resent = resent
+		s.Gaps = gaps
+		s.Packets = packets
+	}
 }
 
 var (
@@ -172,7 +181,8 @@ func TestOutcomeOfLongConnections(t *testing.T) {
 		"no answer":         {request(0), waiting},
 	} {
 		s := sampleOf(sides(row.client, unseen), farAway, time.Now().Add(-time.Minute))
-		if s.Left = true; outcomeOf(&s, time.Now()) != row.want {
+		s.Left = true
+		if outcomeOf(&s, time.Now()) != row.want {
 			t.Errorf("%s: outcome %d, want %d", name, outcomeOf(&s, time.Now()), row.want)
 		}
 	}

@@ -45,13 +45,16 @@ func (f *Facts) deliveries(before map[netip.Addr]*delivery) map[netip.Addr]*deli
 			if f.Host.announces(vip) != f.Host.defaultRoute(vip).device || f.bgp() != nil {
 				continue
 			}
-			if d = before[vip]; d == nil {
+			d = before[vip]
+			if d == nil {
 				d = &delivery{acquitted: slices.Contains(f.Acquitted, routerKey(vip))}
 			}
-			all[vip], d.stopped = d, false
+			all[vip] = d
+			d.stopped = false
 		}
 		if a := f.arrivals[s.service.ServiceKey.String()]; a != nil && !a.steady.IsZero() {
-			d.packetAt, d.stopped = later(d.packetAt, a.last), d.stopped || a.stopped(f.At)
+			d.packetAt = later(d.packetAt, a.last)
+			d.stopped = d.stopped || a.stopped(f.At)
 		} else if !f.watched && (s.service.Stats.Rate.InPPS > 0 && s.halfOpen() > 0 || f.At.Sub(s.history.servedAt) < quietTime) {
 			d.packetAt = f.At
 		}
@@ -118,7 +121,9 @@ func (f *Facts) probeRouters(ctx context.Context, n network, vips []netip.Addr) 
 			d.fail(f.At, false)
 			d.divertsTo = got[echo(q, q.Sender, vip)].From
 		case got[echo(q, q.Sender, vip)].Outcome == probe.Accepted:
-			d.failures, d.everPassed, d.acquitted = 0, true, false
+			d.failures = 0
+			d.everPassed = true
+			d.acquitted = false
 		case d.everPassed, got[echo(q, vip, q.Sender)].Outcome == probe.Accepted:
 			d.fail(f.At, false)
 		default:
@@ -128,10 +133,12 @@ func (f *Facts) probeRouters(ctx context.Context, n network, vips []netip.Addr) 
 }
 
 func (d *delivery) fail(now time.Time, silent bool) {
-	if d.failures++; d.failures == 1 {
+	d.failures++
+	if d.failures == 1 {
 		d.failing = now
 	}
-	d.silent, d.divertsTo = silent, probe.MAC{}
+	d.silent = silent
+	d.divertsTo = probe.MAC{}
 }
 
 // checkRouters finds the VIPs that get no packets while their router fails its probes.
@@ -143,14 +150,17 @@ func checkRouters(f *Facts) (problems []status.Problem) {
 		}
 		values := status.Values{"vip": vip.String(), "interface": f.Host.defaultRoute(vip).device}
 		f.routerValues(vip, values)
-		if values["machine"] = values["router"]; !d.stopped && (!d.everPassed || f.At.Sub(d.packetAt) >= clientsRemembered) {
+		values["machine"] = values["router"]
+		if !d.stopped && (!d.everPassed || f.At.Sub(d.packetAt) >= clientsRemembered) {
 			values[problem.Tentative] = "true"
 		}
 		code := problem.RouterWithholds
 		if d.silent {
 			code = problem.GatewaySilent
 		} else if s := f.serverWith(vip, d.divertsTo); s != nil { // it serves the clients alone
-			code, values["server"], values["mac"] = problem.RouterDiverts, f.serverName(s.to.Addr()), d.divertsTo.String()
+			code = problem.RouterDiverts
+			values["server"] = f.serverName(s.to.Addr())
+			values["mac"] = d.divertsTo.String()
 		}
 		problems = append(problems, f.describe(code, values))
 	}

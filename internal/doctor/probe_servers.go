@@ -48,16 +48,23 @@ func (s *server) hasTCPPort() bool { return s.protocol == lvs.TCP && s.vip.Port(
 
 func (s *server) record(r result) {
 	same := s.probed.answers == r.answers && s.failures > 0
-	switch s.probed = r; {
+	s.probed = r
+	switch {
 	case s.passed():
 		if s.failures > 0 {
-			s.since, s.joined = r.at, r.at
+			s.since = r.at
+			s.joined = r.at
 		}
-		s.failures, s.everPassed, s.clientsFail = 0, true, false
+		s.failures = 0
+		s.everPassed = true
+		s.clientsFail = false
 	case same:
-		s.failures, s.since = s.failures+1, r.at
+		s.failures = s.failures + 1
+		s.since = r.at
 	default:
-		s.failures, s.failing, s.since = 1, r.at, r.at
+		s.failures = 1
+		s.failing = r.at
+		s.since = r.at
 	}
 }
 
@@ -89,13 +96,15 @@ func (f *Facts) nextHopQuery(s *server) (probe.Query, bool) {
 
 // resolveServers returns the next hop of each server that has one, and starts each result.
 func (f *Facts) resolveServers(ctx context.Context, n network, results map[*server]*result) map[*server]probe.MAC {
-	hops, queryOf := map[*server]probe.MAC{}, map[*server]probe.Query{}
+	hops := map[*server]probe.MAC{}
+	queryOf := map[*server]probe.Query{}
 	var queries, again []probe.Query
 	for s := range results {
 		if q, ok := f.nextHopQuery(s); ok && q.Link.MAC == (probe.MAC{}) {
 			hops[s] = probe.MAC{}
 		} else if ok {
-			queryOf[s], queries = q, append(queries, q)
+			queryOf[s] = q
+			queries = append(queries, q)
 		}
 	}
 	owners := n.Resolve(ctx, queries)
@@ -112,10 +121,12 @@ func (f *Facts) resolveServers(ctx context.Context, n network, results map[*serv
 		_, sent := owners[q]
 		macs := slices.Concat(owners[q], second[q])
 		if len(macs) == 0 {
-			results[s].absent, results[s].cutOff = sent, len(second[asStranger(q)]) > 0
+			results[s].absent = sent
+			results[s].cutOff = len(second[asStranger(q)]) > 0
 			continue
 		}
-		if hops[s] = macs[0]; q.Target == s.to.Addr() {
+		hops[s] = macs[0]
+		if q.Target == s.to.Addr() {
 			f.macs[q.Target] = macs[0]
 		}
 	}
@@ -125,12 +136,14 @@ func (f *Facts) resolveServers(ctx context.Context, n network, results map[*serv
 // syns returns a server's two probes. The zero value stands for one that is impossible.
 func (f *Facts) syns(s *server, hop probe.MAC) (direct, forwarded probe.SYN) {
 	withPort := func(a netip.AddrPort) netip.AddrPort { return netip.AddrPortFrom(a.Addr(), cmp.Or(a.Port(), 80)) }
-	r, vip := f.Host.routes[s.to.Addr()], s.vip.Addr()
+	r := f.Host.routes[s.to.Addr()]
+	vip := s.vip.Addr()
 	direct = probe.SYN{Link: f.Host.links[r.device].Index, NextHop: hop, From: f.sender(r.device, r.source, s.to.Addr()), To: withPort(s.to)}
 	forwarded = direct
 	switch s.forwarding {
 	case lvs.Masquerade:
-		if forwarded.From = vip; !f.twoNetworks(s) {
+		forwarded.From = vip
+		if !f.twoNetworks(s) {
 			forwarded.From = netip.Addr{}
 		}
 	case lvs.FullNAT: // clients come from the director too, so the direct probe is like theirs
@@ -139,7 +152,9 @@ func (f *Facts) syns(s *server, hop probe.MAC) (direct, forwarded probe.SYN) {
 		forwarded.Tunnel = probe.Tunnel{From: direct.From, To: s.to.Addr(), Type: s.dest.TunnelType, Port: s.dest.TunnelPort, Flags: s.dest.TunnelFlags}
 		fallthrough
 	default:
-		forwarded.From, forwarded.To, forwarded.ToVIP = f.sender(r.device, r.source, vip), withPort(s.vip), true
+		forwarded.From = f.sender(r.device, r.source, vip)
+		forwarded.To = withPort(s.vip)
+		forwarded.ToVIP = true
 	}
 	if !direct.From.IsValid() {
 		return probe.SYN{}, probe.SYN{}
@@ -152,7 +167,8 @@ func (f *Facts) syns(s *server, hop probe.MAC) (direct, forwarded probe.SYN) {
 
 // twoNetworks reports whether the host has a server's VIP on one link, and the server on another.
 func (f *Facts) twoNetworks(s *server) bool {
-	vip, r := s.vip.Addr(), f.Host.routes[s.to.Addr()]
+	vip := s.vip.Addr()
+	r := f.Host.routes[s.to.Addr()]
 	front := f.frontOf(vip)
 	return front != "" && front != r.device && f.Host.Holds(vip) && !r.gateway.IsValid() && vip.Is4() == s.to.Addr().Is4()
 }
@@ -174,13 +190,15 @@ func (f *Facts) probeServers(ctx context.Context, n network, servers []*server) 
 	var all []probe.SYN
 	for s, hop := range f.resolveServers(ctx, n, results) {
 		var p probes
-		if p.direct, p.forwarded = f.syns(s, hop); f.mayHaveWideMask(s) && p.direct.From.IsValid() {
+		p.direct, p.forwarded = f.syns(s, hop)
+		if f.mayHaveWideMask(s) && p.direct.From.IsValid() {
 			p.ping = p.direct
 			p.ping.Ping = true
 		} else if !s.serving() {
 			continue
 		}
-		sent[s], all = p, append(all, p.direct, p.forwarded, p.ping)
+		sent[s] = p
+		all = append(all, p.direct, p.forwarded, p.ping)
 	}
 	got := n.Knock(ctx, slices.DeleteFunc(all, func(p probe.SYN) bool { return p == probe.SYN{} }))
 	if f.uses(lvs.Tunnel) {

@@ -12,7 +12,9 @@ import (
 // vipQuery returns the query that finds a VIP's other owners. It reports false if they don't matter: another director
 // has the VIP, or it is routed, so that no router resolves it.
 func (f *Facts) vipQuery(vip netip.Addr) (probe.Query, bool) {
-	state, network, held := f.vips[vip], f.Host.networkOf(vip), f.Host.Holds(vip)
+	state := f.vips[vip]
+	network := f.Host.networkOf(vip)
+	held := f.Host.Holds(vip)
 	switch {
 	case state.standby, !network.Prefix.IsValid(), vip.IsLinkLocalUnicast():
 		return probe.Query{}, false
@@ -33,7 +35,8 @@ func (f *Facts) vipQuery(vip netip.Addr) (probe.Query, bool) {
 func (f *Facts) proxyQuery(q probe.Query) probe.Query {
 	control := probe.Query{Link: q.Link, Sender: probe.Stranger, Target: q.Sender, Ours: true}
 	for _, a := range f.Host.Addresses {
-		if addr := a.Prefix.Addr(); q.Target.Is6() && addr.Is6() && addr.IsLinkLocalUnicast() && f.Host.links[a.Interface].Link == q.Link {
+		addr := a.Prefix.Addr()
+		if q.Target.Is6() && addr.Is6() && addr.IsLinkLocalUnicast() && f.Host.links[a.Interface].Link == q.Link {
 			control.Sender = addr
 		}
 	}
@@ -54,7 +57,8 @@ func (f *Facts) probeVIPs(ctx context.Context, n network, vips []netip.Addr) {
 	}
 	owners := n.Resolve(ctx, queries)
 	for q := range owners {
-		if owners[q] = slices.DeleteFunc(owners[q], func(m probe.MAC) bool { return ours[m] }); len(owners[q]) > 0 && q.Ours {
+		owners[q] = slices.DeleteFunc(owners[q], func(m probe.MAC) bool { return ours[m] })
+		if len(owners[q]) > 0 && q.Ours {
 			controls = append(controls, f.proxyQuery(q))
 		}
 	}

@@ -62,7 +62,9 @@ func (f *Facts) readSamples() error {
 	for _, s := range f.servers {
 		byPath[s.path] = s
 	}
-	f.sampled, f.known, f.open = map[*server][]sample{}, map[clientKey]clientHistory{}, map[[2]netip.AddrPort]bool{}
+	f.sampled = map[*server][]sample{}
+	f.known = map[clientKey]clientHistory{}
+	f.open = map[[2]netip.AddrPort]bool{}
 	now := time.Now()
 	traits := traitsOf(samples, now)
 	for i := range samples {
@@ -75,13 +77,15 @@ func (f *Facts) readSamples() error {
 		known := f.known[who]
 		v := s.weigh(sample{Sample: c, outcome: outcomeOf(c, now)}, known, traits[c.Virtual])
 		if c.FromClient.ACK && (c.FromClient.SYNs > 0 || c.FromServer.SYNs > 0) {
-			known.connected, s.openedAt = c.Began, later(s.openedAt, c.Began)
+			known.connected = c.Began
+			s.openedAt = later(s.openedAt, c.Began)
 			f.open[[2]netip.AddrPort{c.Client, c.Virtual}] = !c.FromClient.FIN && !c.FromClient.RST && !c.FromServer.FIN && !c.FromServer.RST
 		}
 		if v.outcome == served || v.outcome == lossy {
 			known.served = c.Began
 		}
-		if f.known[who] = known; now.Sub(c.Began) < recently && c.Began.After(s.joined) {
+		f.known[who] = known
+		if now.Sub(c.Began) < recently && c.Began.After(s.joined) {
 			f.sampled[s] = append(f.sampled[s], v)
 		}
 	}
@@ -90,7 +94,8 @@ func (f *Facts) readSamples() error {
 
 // weigh sets v.regular, and drops a failure that says nothing about the server.
 func (s *server) weigh(v sample, known clientHistory, h traits) sample {
-	client, counts := &v.FromClient, true
+	client := &v.FromClient
+	counts := true
 	v.regular = !known.served.IsZero()
 	switch v.outcome {
 	case rejected: // some requests are simply bad
@@ -106,11 +111,13 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 		case client.Bytes > 0:
 			counts = v.regular || needsAnswer(client)
 		case !h.greets && !slices.Contains(greetingPorts, v.Virtual.Port()): // a browser's spare connection, unless all are like it
-			counts, v.outcome = h.web && v.regular && (!client.FIN || client.Acked == 0), waiting
+			counts = h.web && v.regular && (!client.FIN || client.Acked == 0)
+			v.outcome = waiting
 		}
 		counts = counts && (v.outcome != waiting || !h.polls)
 	case aborted:
-		counts, v.outcome = v.regular && needsAnswer(client), stalled
+		counts = v.regular && needsAnswer(client)
+		v.outcome = stalled
 	case denied: // a scanner asks for pages that don't exist
 		counts = v.regular
 	case undecided, served, tooLarge, serverError, lossy:

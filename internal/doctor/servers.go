@@ -85,7 +85,9 @@ func (f *Facts) classifyVIPs() {
 			in := &f.Config.VRRP.Instances[i]
 			for _, a := range slices.Concat(in.VIPs, in.Excluded) {
 				change(a.Prefix.Addr(), func(v *vipState) {
-					v.instance, v.configured, v.standby = in, true, !f.Host.Holds(a.Prefix.Addr())
+					v.instance = in
+					v.configured = true
+					v.standby = !f.Host.Holds(a.Prefix.Addr())
 					if v.router == nil || v.router.State != "MASTER" { // several instances may share it
 						v.router = routers[in.Name]
 					}
@@ -95,11 +97,17 @@ func (f *Facts) classifyVIPs() {
 		}
 	}
 	for _, vip := range f.Standby {
-		change(vip, func(v *vipState) { v.standby, v.configured = true, true })
+		change(vip, func(v *vipState) {
+			v.standby = true
+			v.configured = true
+		})
 	}
 	for i := range f.Services {
 		if s := &f.Services[i]; s.Mark == 0 {
-			change(s.Addr.Addr(), func(v *vipState) { v.served, v.packets = true, v.packets || s.Stats.InPkts > 0 })
+			change(s.Addr.Addr(), func(v *vipState) {
+				v.served = true
+				v.packets = v.packets || s.Stats.InPkts > 0
+			})
 		}
 	}
 }
@@ -124,7 +132,8 @@ func (f *Facts) entrances(k lvs.ServiceKey) (found []lvs.ServiceKey) {
 
 // listServers fills in f.servers: those in the services, and those that health checks have taken out.
 func (f *Facts) listServers() {
-	byPath, groups := map[path]*server{}, map[lvs.ServiceKey]*[]*server{}
+	byPath := map[path]*server{}
+	groups := map[lvs.ServiceKey]*[]*server{}
 	add := func(at lvs.ServiceKey, service *lvs.ServiceState, d lvs.Destination) *server {
 		p := pathOf(at.Protocol, at.Addr, d.Addr, d.Forwarding)
 		if groups[at] == nil {
@@ -132,7 +141,8 @@ func (f *Facts) listServers() {
 		}
 		if byPath[p] == nil {
 			byPath[p] = &server{path: p, service: service, dest: d, siblings: groups[at], history: &history{}}
-			f.servers, *groups[at] = append(f.servers, byPath[p]), append(*groups[at], byPath[p])
+			f.servers = append(f.servers, byPath[p])
+			*groups[at] = append(*groups[at], byPath[p])
 		}
 		return byPath[p]
 	}

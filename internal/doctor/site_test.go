@@ -70,7 +70,8 @@ func newSite(method lvs.Forwarding, network string) *site {
 	for i, host := range []string{"11", "12", "13"} {
 		m := &machine{addr: netip.MustParseAddr(network + host), mac: probe.MAC{2, 5: byte(11 + i)}}
 		own := s.host.networkOf(m.addr)
-		s.machines, s.host.routes[m.addr] = append(s.machines, m), route{device: own.Interface, source: own.Prefix.Addr()}
+		s.machines = append(s.machines, m)
+		s.host.routes[m.addr] = route{device: own.Interface, source: own.Prefix.Addr()}
 		service.Destinations = append(service.Destinations, lvs.Destination{Addr: netip.AddrPortFrom(m.addr, 80), Forwarding: method, Weight: 1})
 	}
 	s.Services = []lvs.ServiceState{service}
@@ -101,19 +102,23 @@ func (s *site) connect(client netip.Addr, forged bool) {
 	s.turn++
 	s.Services[0].Stats.InPkts++
 	s.Services[0].Stats.Conns++
-	m, d := s.machines[s.turn%3], &s.Services[0].Destinations[s.turn%3]
+	m := s.machines[s.turn%3]
+	d := &s.Services[0].Destinations[s.turn%3]
 	c := &connection{last: time.Now(), Connection: lvs.Connection{
 		Protocol: lvs.TCP, Client: netip.AddrPortFrom(client, uint16(s.turn)), Virtual: vip, Destination: d.Addr, Forwarding: d.Forwarding, State: lvs.StateSynRecv,
 	}}
 	nat := d.Forwarding == lvs.Masquerade
 	works := m.works() && (nat || !s.host.Holds(client)) && (!nat || !s.host.networkOf(m.addr).Prefix.Contains(client))
 	if d.Forwarding == lvs.FullNAT {
-		nat, works = true, !m.off && !m.ignoresLocal
+		nat = true
+		works = !m.off && !m.ignoresLocal
 		local := append(s.Services[0].Local.Of(lvs.IPv4), s.host.routes[m.addr].source)[0]
 		c.Local = netip.AddrPortFrom(local, c.Client.Port())
 	}
-	if d.Stats.Conns++; works && nat {
-		d.Stats.OutPkts, d.Stats.Rate.OutBPS = d.Stats.OutPkts+1, 1
+	d.Stats.Conns++
+	if works && nat {
+		d.Stats.OutPkts = d.Stats.OutPkts + 1
+		d.Stats.Rate.OutBPS = 1
 	}
 	switch {
 	case forged:
@@ -135,7 +140,8 @@ func (s *site) Connections(yield func(lvs.Connection) bool) error {
 		c.Expires = lvs.DefaultTCPTimeouts[c.State] - time.Since(c.last)
 		listed := c.Connection
 		if s.IPVS { // as in /proc/net/ip_vs_conn
-			listed.Forwarding, listed.Expires = 0, c.Expires.Truncate(time.Second)
+			listed.Forwarding = 0
+			listed.Expires = c.Expires.Truncate(time.Second)
 		}
 		if c.Expires > 0 && !yield(listed) {
 			break
@@ -145,7 +151,8 @@ func (s *site) Connections(yield func(lvs.Connection) bool) error {
 }
 
 func (s *site) Resolve(_ context.Context, queries []probe.Query) map[probe.Query][]probe.MAC {
-	owners, wait := map[probe.Query][]probe.MAC{}, time.Duration(0)
+	owners := map[probe.Query][]probe.MAC{}
+	wait := time.Duration(0)
 	for _, q := range queries {
 		var macs []probe.MAC
 		for _, m := range s.machines {
@@ -159,7 +166,8 @@ func (s *site) Resolve(_ context.Context, queries []probe.Query) map[probe.Query
 		if s.proxy || q.Target == gateway && !s.router.off {
 			macs = append(macs, probe.MAC{2, 5: 254})
 		}
-		if owners[q] = macs; q.Ours {
+		owners[q] = macs
+		if q.Ours {
 			wait = max(wait, 250*time.Millisecond)
 		} else if len(macs) == 0 {
 			wait = 750 * time.Millisecond
@@ -170,7 +178,8 @@ func (s *site) Resolve(_ context.Context, queries []probe.Query) map[probe.Query
 }
 
 func (s *site) Knock(_ context.Context, syns []probe.SYN) map[probe.SYN]probe.Answer {
-	answers, wait := map[probe.SYN]probe.Answer{}, time.Duration(0)
+	answers := map[probe.SYN]probe.Answer{}
+	wait := time.Duration(0)
 	for _, p := range syns {
 		if p.Returns {
 			answers[p] = s.router.echo(p)
@@ -183,7 +192,8 @@ func (s *site) Knock(_ context.Context, syns []probe.SYN) map[probe.SYN]probe.An
 		case toVIP && m.noTunnel:
 			a.Outcome = probe.NoTunnel
 		case m.silent, toVIP && (m.lacksVIP || m.ignoresDirector), p.From == vip.Addr() && m.noRouteBack:
-			a, wait = probe.Answer{Outcome: probe.Silent}, 1200*time.Millisecond
+			a = probe.Answer{Outcome: probe.Silent}
+			wait = 1200 * time.Millisecond
 		case m.closed, toVIP && m.ownAddressOnly, s.Services[0].Protocol == lvs.UDP:
 			a.Outcome = probe.Refused
 		}

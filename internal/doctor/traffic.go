@@ -91,9 +91,13 @@ func (s *server) countReplies(now time.Time) {
 	switch out := s.dest.Stats.OutPkts; {
 	case s.quietTo.IsZero() && out > 0 && s.dest.Stats.Rate.OutBPS == 0:
 		// The rate is updated every 2 s, and one SYN-ACK keeps it above zero for more than 8 s.
-		s.replies, s.quietFrom, s.quietTo = out, now.Add(-8*time.Second), now.Add(-2*time.Second)
+		s.replies = out
+		s.quietFrom = now.Add(-8 * time.Second)
+		s.quietTo = now.Add(-2 * time.Second)
 	case out != s.replies:
-		s.replies, s.quietFrom, s.quietTo = out, now, now
+		s.replies = out
+		s.quietFrom = now
+		s.quietTo = now
 	default:
 		s.quietTo = now
 	}
@@ -115,7 +119,8 @@ type firstSYNs map[[2]netip.AddrPort]time.Time
 
 // look reads a sample of the connection table into the servers' traffic. It returns the value to pass next time.
 func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs, error) {
-	byPath, networks := map[path]*server{}, map[netip.Addr]netip.Prefix{}
+	byPath := map[path]*server{}
+	networks := map[netip.Addr]netip.Prefix{}
 	for _, s := range f.servers {
 		s.traffic = traffic{}
 		if s.protocol == lvs.TCP && f.remote(s) {
@@ -125,7 +130,8 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 	if len(byPath) == 0 {
 		return nil, nil
 	}
-	seen, left := firstSYNs{}, sampleSize
+	seen := firstSYNs{}
+	left := sampleSize
 	err := source.Connections(func(c lvs.Connection) bool {
 		left--
 		s := f.serverOf(&c, byPath)
@@ -140,7 +146,8 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 			return left > 0
 		}
 		s.entries++
-		group, client := &s.far, c.Client.Addr()
+		group := &s.far
+		client := c.Client.Addr()
 		if f.Host.Holds(client) {
 			group = &s.local
 		} else if networks[s.to.Addr()].Contains(client) {
@@ -151,12 +158,14 @@ func (f *Facts) look(source Source, now time.Time, before firstSYNs) (firstSYNs,
 		switch c.State {
 		case lvs.StateSynRecv, lvs.StateSynAck:
 			id := [2]netip.AddrPort{c.Client, c.Virtual}
-			if seen[id] = cmp.Or(before[id], last); f.IPVS && last.Sub(seen[id]) < time.Second {
+			seen[id] = cmp.Or(before[id], last)
+			if f.IPVS && last.Sub(seen[id]) < time.Second {
 				last = seen[id] // ip_vs lists whole seconds, so this need not be another SYN
 			}
 			group.halfOpen = append(group.halfOpen, handshake{client, seen[id], last})
 		case lvs.StateEstablished, lvs.StateFinWait, lvs.StateTimeWait, lvs.StateCloseWait, lvs.StateLastAck:
-			if group.servedAt = later(group.servedAt, last); group != &s.local { // a local one may be a health check
+			group.servedAt = later(group.servedAt, last)
+			if group != &s.local { // a local one may be a health check
 				s.history.servedAt = later(s.history.servedAt, last)
 			}
 		}

@@ -13,7 +13,8 @@ func TestLookAtIPVS(t *testing.T) {
 		for _, forged := range []bool{false, true} {
 			synctest.Test(t, func(t *testing.T) {
 				s := newSite(method, "192.0.2.")
-				s.IPVS, s.machines[1].noRouteBack = true, true
+				s.IPVS = true
+				s.machines[1].noRouteBack = true
 				s.connect(farAway, forged)
 				f := &Facts{Director: s.Director, Host: s.host}
 				f.derive()

@@ -20,7 +20,9 @@ func (a *arrivals) countVolume(s *server, now time.Time) {
 	var checks []netip.AddrPort
 	halfOpen, entries := 0, 0
 	for _, sibling := range *s.siblings {
-		halfOpen, entries, checks = halfOpen+sibling.halfOpen(), entries+sibling.entries, append(checks, sibling.checks...)
+		halfOpen = halfOpen + sibling.halfOpen()
+		entries = entries + sibling.entries
+		checks = append(checks, sibling.checks...)
 	}
 	a.opened.count(s.service.Stats.Conns, checks)
 	paused := now.Sub(a.last) >= leastSilence && a.volume.fellAt.IsZero()
@@ -50,7 +52,10 @@ func (o *opened) count(all uint64, checks []netip.AddrPort) {
 		o.all = 0
 	}
 	ours := min(o.pending, all-o.all)
-	o.byClients, o.pending, o.all, o.checks = o.byClients+all-o.all-ours, o.pending-ours, all, checks
+	o.byClients = o.byClients + all - o.all - ours
+	o.pending = o.pending - ours
+	o.all = all
+	o.checks = checks
 }
 
 // A volume compares a service's rate of new connections with the lowest of the last hour. A service whose load often
@@ -70,7 +75,8 @@ func (v *volume) usual() float64 { return min(v.least[0], v.least[1]) }
 func (v *volume) count(conns uint64, now time.Time) {
 	current := reading{now, conns}
 	if n := len(v.readings); n == 0 {
-		v.readings, v.began = []reading{current}, now
+		v.readings = []reading{current}
+		v.began = now
 	} else if sleep.Elapsed(v.readings[n-1].at, now, readingGap) {
 		v.readings = append(v.readings, current)
 	}
@@ -99,7 +105,8 @@ func (v *volume) count(conns uint64, now time.Time) {
 // hasFallen reports whether a rate is under two thirds of the usual one, and by more than chance explains: by three standard
 // deviations, if clients come at random. The usual rate is a count too, of leastSteady.
 func hasFallen(usual, rate float64, span time.Duration) bool {
-	expected, got := usual*span.Seconds(), rate*span.Seconds()
+	expected := usual * span.Seconds()
+	got := rate * span.Seconds()
 	return 3*got < 2*expected && expected-got >= 3*math.Sqrt(expected*span.Seconds()/leastSteady.Seconds()+got)
 }
 
@@ -107,9 +114,11 @@ func hasFallen(usual, rate float64, span time.Duration) bool {
 func (v *volume) learn(rate float64, now time.Time) {
 	switch {
 	case v.turnedAt.IsZero():
-		v.least, v.turnedAt = [2]float64{rate, rate}, now
+		v.least = [2]float64{rate, rate}
+		v.turnedAt = now
 	case now.Sub(v.turnedAt) >= volumeMemory/2:
-		v.least, v.turnedAt = [2]float64{rate, v.least[0]}, now
+		v.least = [2]float64{rate, v.least[0]}
+		v.turnedAt = now
 	}
 	v.least[0] = min(v.least[0], rate)
 }

@@ -30,10 +30,12 @@ func TestVolume(t *testing.T) {
 		"slowly":                 {{40, 40, false}, {30, 40, false}, {23, 40, false}, {18, 40, false}, {14, 40, false}},
 	} {
 		var v volume
-		conns, now := uint64(0), time.Now()
+		conns := uint64(0)
+		now := time.Now()
 		for i, s := range steps {
 			for range s.seconds {
-				conns, now = conns+uint64(s.rate), now.Add(time.Second)
+				conns = conns + uint64(s.rate)
+				now = now.Add(time.Second)
 				v.count(conns, now)
 			}
 			if v.fellAt.IsZero() == s.fallen || len(v.readings) > 12 {
@@ -48,12 +50,16 @@ func TestVolumeIgnoresChance(t *testing.T) {
 	const day = 86400
 	for _, peak := range []float64{1, 10, 50} {
 		var v volume
-		random, conns, next, began := rand.New(rand.NewPCG(1, uint64(peak))), uint64(0), 0.0, time.Now()
+		random := rand.New(rand.NewPCG(1, uint64(peak)))
+		conns := uint64(0)
+		next := 0.0
+		began := time.Now()
 		for second := range day {
 			for ; next < float64(second); conns++ {
 				next += random.ExpFloat64() / (peak * (0.55 - 0.45*math.Cos(2*math.Pi*next/day)))
 			}
-			if v.count(conns, began.Add(time.Duration(second)*time.Second)); !v.fellAt.IsZero() {
+			v.count(conns, began.Add(time.Duration(second)*time.Second))
+			if !v.fellAt.IsZero() {
 				t.Fatalf("with a peak of %v, a fall at second %d: from %v to %v", peak, second, v.usual(), v.rate)
 			}
 		}
@@ -79,7 +85,8 @@ func TestOpenedLeavesOutChecks(t *testing.T) {
 		for _, port := range step.ports {
 			checks = append(checks, netip.AddrPortFrom(director, port))
 		}
-		if o.count(step.all, checks); o.byClients != step.want {
+		o.count(step.all, checks)
+		if o.byClients != step.want {
 			t.Errorf("%s: %d connections, want %d", step.name, o.byClients, step.want)
 		}
 	}

@@ -61,7 +61,8 @@ type vipHistory struct {
 // NewWatch returns a Watch of the director in the network namespace of the thread that calls Poll.
 func NewWatch(source Source) *Watch {
 	rules := ruleCache{generation: firewall.ReadGeneration, read: firewall.Read}
-	host, sessions := &hostCache{}, &sessionCache{}
+	host := &hostCache{}
+	sessions := &sessionCache{}
 	return &Watch{source: source, readHost: host.read, open: sessions.open, rules: rules, close: func() {
 		host.watcher.Close()
 		sessions.close()
@@ -102,7 +103,8 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 	work := time.Since(began)
 	rulesErr := w.rules.update(ctx, f)
 	if !noProbes {
-		servers, vips := dueServers(f), w.dueVIPs(f)
+		servers := dueServers(f)
+		vips := w.dueVIPs(f)
 		if probeErr = f.probe(ctx, w.open, servers, vips, dueRouters(f, len(servers) > 0)); probeErr != nil {
 			vips = nil // they stay due, so that the error lasts
 		}
@@ -115,7 +117,8 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 	for _, s := range f.servers {
 		if s.failures == 1 { // one lost probe proves nothing
 			unconfirmed := *s.history
-			unconfirmed.probed.answers, unconfirmed.failures = answers{}, 0
+			unconfirmed.probed.answers = answers{}
+			unconfirmed.failures = 0
 			s.history = &unconfirmed
 		}
 	}
@@ -153,27 +156,32 @@ func (w *Watch) hasNews(f *Facts) bool {
 		packets += f.Services[i].Stats.InPkts
 	}
 	if packets != w.packets || w.packetAt.IsZero() {
-		w.packets, w.packetAt = packets, f.At
+		w.packets = packets
+		w.packetAt = f.At
 	}
 	return len(w.syns) > 0 || f.At.Sub(w.packetAt) < recently
 }
 
 // recall adds what earlier polls have shown to the facts. It forgets the servers and VIPs that are gone or on standby.
 func (w *Watch) recall(f *Facts, noProbes bool) {
-	histories, vips := map[path]*history{}, map[netip.Addr]*vipHistory{}
+	histories := map[path]*history{}
+	vips := map[netip.Addr]*vipHistory{}
 	f.watched = true
 	for _, s := range f.servers {
 		h := w.histories[s.path]
 		if h == nil || s.serving() && !h.inService {
 			h = &history{since: f.At, joined: f.At, everPassed: h != nil && h.everPassed}
 		}
-		if h.inService = s.serving(); noProbes || !s.worthProbing() {
-			h.probed, h.failures = result{}, 0
+		h.inService = s.serving()
+		if noProbes || !s.worthProbing() {
+			h.probed = result{}
+			h.failures = 0
 		}
 		if mac, known := w.macs[s.to.Addr()]; known {
 			f.macs[s.to.Addr()] = mac
 		}
-		if s.history = h; !f.vips[s.vip.Addr()].standby {
+		s.history = h
+		if !f.vips[s.vip.Addr()].standby {
 			histories[s.path] = h
 			s.countReplies(f.At)
 			s.countUDP(f.At)
@@ -181,7 +189,8 @@ func (w *Watch) recall(f *Facts, noProbes bool) {
 		}
 	}
 	for vip, state := range f.vips {
-		h, held := cmp.Or(w.vips[vip], &vipHistory{}), f.Host.Holds(vip)
+		h := cmp.Or(w.vips[vip], &vipHistory{})
+		held := f.Host.Holds(vip)
 		if _, probed := f.vipQuery(vip); held != h.held || !probed || noProbes {
 			*h = vipHistory{held: held, everHeld: h.everHeld || held}
 		}
@@ -189,9 +198,12 @@ func (w *Watch) recall(f *Facts, noProbes bool) {
 			f.owners[vip] = h.owners
 		}
 		state.routed = state.packets && !h.everHeld
-		f.vips[vip], vips[vip] = state, h
+		f.vips[vip] = state
+		vips[vip] = h
 	}
-	w.histories, w.vips, w.macs = histories, vips, f.macs
+	w.histories = histories
+	w.vips = vips
+	w.macs = f.macs
 }
 
 // recallTraffic adds the past of the services and their routers to the facts. Call it after the look at the connections.
@@ -201,7 +213,8 @@ func (w *Watch) recallTraffic(f *Facts, noProbes bool) {
 	}
 	f.arrivals = f.countArrivals(w.arrivals)
 	f.routers = f.deliveries(w.routers)
-	w.arrivals, w.routers = f.arrivals, f.routers
+	w.arrivals = f.arrivals
+	w.routers = f.routers
 }
 
 // lasting sets the problems' start times, and returns those that have lasted long enough.
@@ -210,7 +223,8 @@ func (w *Watch) lasting(now time.Time, problems []status.Problem) (kept []status
 	for _, p := range problems {
 		id := [2]string{string(p.Code), p.What}
 		since[id] = cmp.Or(w.since[id], now)
-		if p.Since = since[id]; sleep.Elapsed(p.Since, now, holds[p.Code]) {
+		p.Since = since[id]
+		if sleep.Elapsed(p.Since, now, holds[p.Code]) {
 			kept = append(kept, p)
 		}
 	}

@@ -34,7 +34,8 @@ func (s *server) down() bool { return s.health != nil && !s.health.Alive && !s.h
 func dueServers(f *Facts) []*server {
 	var urgent, routine []*server
 	for _, s := range f.servers {
-		suspectDue, stuck := sleep.Elapsed(s.probed.at, f.At, suspectInterval), f.stuck(s)
+		suspectDue := sleep.Elapsed(s.probed.at, f.At, suspectInterval)
+		stuck := f.stuck(s)
 		switch {
 		case !f.remote(s), !s.worthProbing():
 		case (s.failsCheck() || s.down()) && s.failures == 0 && suspectDue:

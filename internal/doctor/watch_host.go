@@ -41,6 +41,7 @@ func (c *hostCache) read() (Host, error) {
 		c.host.Store(&h)
 	}
 	h := *c.host.Load()
-	h.Name, h.routes = namespace.Machine(), map[netip.Addr]route{}
+	h.Name = namespace.Machine()
+	h.routes = map[netip.Addr]route{}
 	return h, nil
 }

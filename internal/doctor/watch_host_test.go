@@ -16,7 +16,8 @@ import (
 func TestHostCache(t *testing.T) {
 	links.Enter(t)
 	links.AddVeth(t, "a", "b")
-	c, far := &hostCache{}, netip.MustParseAddr("198.51.100.7")
+	c := &hostCache{}
+	far := netip.MustParseAddr("198.51.100.7")
 	defer func() { c.watcher.Close() }()
 	await := func(what string, done func(*Host) bool) {
 		t.Helper()
@@ -76,7 +77,8 @@ func TestKeptSession(t *testing.T) {
 	if n := owners(&kept); n != 0 || kept.arp != session {
 		t.Errorf("a silent address has %d owners; the session is the same: %t", n, kept.arp == session)
 	}
-	if kept.close(); kept.arp.Close() == nil {
+	kept.close()
+	if kept.arp.Close() == nil {
 		t.Error("the session is still open")
 	}
 }

@@ -35,11 +35,17 @@ func (c *ruleCache) update(ctx context.Context, f *Facts) error {
 	if began := time.Now(); sleep.Elapsed(c.next, began, 0) {
 		switch g := c.generation(); {
 		case g.Empty:
-			c.seen, c.ruleset, c.err, c.failures = g, nil, nil, 0
+			c.seen = g
+			c.ruleset = nil
+			c.err = nil
+			c.failures = 0
 		case g != c.seen || c.readAt.IsZero() || c.failures == 1 || (g.Legacy || c.err != nil) && began.Sub(c.readAt) > legacyInterval:
-			c.seen, c.readAt = g, began
-			if c.ruleset, c.err = c.read(ctx); c.err != nil {
-				c.err, c.failures = fmt.Errorf("read netfilter's rules: %w", c.err), c.failures+1
+			c.seen = g
+			c.readAt = began
+			c.ruleset, c.err = c.read(ctx)
+			if c.err != nil {
+				c.err = fmt.Errorf("read netfilter's rules: %w", c.err)
+				c.failures = c.failures + 1
 			} else {
 				c.failures = 0
 			}
@@ -48,7 +54,8 @@ func (c *ruleCache) update(ctx context.Context, f *Facts) error {
 		c.bypassed = Bypassed(f)
 		c.next = began.Add(min(max(rulesInterval, rulesShare*time.Since(began)), 5*time.Minute))
 	}
-	f.Firewall, f.bypassed = c.ruleset, c.bypassed
+	f.Firewall = c.ruleset
+	f.bypassed = c.bypassed
 	if c.failures < 2 {
 		return nil
 	}

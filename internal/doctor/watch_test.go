@@ -54,7 +54,8 @@ func scan(s *site) {
 // after returns traffic that has real clients for some seconds, then one second of other, and then nothing.
 func after(seconds int, other func(*site)) func(*site) {
 	return func(s *site) {
-		if seconds--; seconds >= 0 {
+		seconds--
+		if seconds >= 0 {
 			from(farAway)(s)
 		} else if seconds == -2 {
 			other(s)
@@ -109,7 +110,10 @@ func TestWatchNamesTheCause(t *testing.T) {
 		{"no VIP", dr, lacksVIP, clients, "server_lacks_vip 192.0.2.12"},
 		{"no VIP in a flood", dr, lacksVIP, flood(50), "server_lacks_vip 192.0.2.12"},
 		{"ARP", dr, second(func(m *machine) { m.answersARP = true }), idle, "server_answers_arp 192.0.2.12"},
-		{"netmask", dr, second(func(m *machine) { m.wideMask, m.noRouteBack = true, true }), clients, "server_vip_netmask 192.0.2.12"},
+		{"netmask", dr, second(func(m *machine) {
+			m.wideMask = true
+			m.noRouteBack = true
+		}), clients, "server_vip_netmask 192.0.2.12"},
 		{"netmask without rp_filter", dr, func(s *site) {
 			s.machines[1].silent = true
 			down := status.ServerStatus{Address: s.Services[0].Destinations[1].Addr, Forwarding: "Route"}
@@ -128,7 +132,8 @@ func TestWatchNamesTheCause(t *testing.T) {
 		{"VIP removed", dr, dropVIP, idle, "vip_not_held"},
 		{"second owner", dr, func(s *site) { s.others = []probe.MAC{{2, 5: 99}} }, idle, "vip_duplicate"},
 		{"the direct route is lost", dr, func(s *site) {
-			s.machines[1].off, s.host.routes[s.machines[1].addr] = true, route{device: "eth0", gateway: netip.MustParseAddr("192.0.2.254")}
+			s.machines[1].off = true
+			s.host.routes[s.machines[1].addr] = route{device: "eth0", gateway: netip.MustParseAddr("192.0.2.254")}
 		}, clients, "direct_route_lost 192.0.2.12"},
 		{"down and without a direct route", dr, func(s *site) {
 			down := status.ServerStatus{Address: s.Services[0].Destinations[1].Addr, Forwarding: "Route"}
@@ -142,7 +147,8 @@ func TestWatchNamesTheCause(t *testing.T) {
 			s.host.routes[far] = route{device: "eth0", gateway: netip.MustParseAddr("192.0.2.254")}
 		}, idle, "server_behind_router 198.51.100.12"},
 		{"new DNS service", dr, func(s *site) {
-			s.Services[0].Protocol, s.Services[0].Addr = lvs.UDP, netip.AddrPortFrom(vip.Addr(), 53)
+			s.Services[0].Protocol = lvs.UDP
+			s.Services[0].Addr = netip.AddrPortFrom(vip.Addr(), 53)
 			lacksVIP(s)
 		}, idle, "server_lacks_vip 192.0.2.12"},
 		{"UDP that may be one-way", dr, func(s *site) { s.Services[0].Protocol = lvs.UDP; lacksVIP(s) }, idle, "udp_unproven 192.0.2.12"},
@@ -186,24 +192,32 @@ func TestWatchRaisesNoFalseAlarm(t *testing.T) {
 		{"firewalled director and lost SYNs", dr, func(s *site) { s.machines[1].ignoresDirector = true }, after(8, flood(3))},
 		{"scan with a retry", dr, idle, after(8, scan)},
 		{"two scans", dr, idle, func() func(*site) {
-			first, second := after(3, flood(6)), 0
+			first := after(3, flood(6))
+			second := 0
 			return func(s *site) {
 				first(s)
-				if second++; second == 12 {
+				second++
+				if second == 12 {
 					scan(s)
 				}
 			}
 		}()},
 		{"unused port of a mark", dr, func(s *site) {
-			s.Services[0].ServiceKey, s.Services[0].Destinations[1].Stats.Conns = lvs.ServiceKey{Mark: 1, Family: lvs.IPv4}, 1
+			s.Services[0].ServiceKey = lvs.ServiceKey{Mark: 1, Family: lvs.IPv4}
+			s.Services[0].Destinations[1].Stats.Conns = 1
 			s.Marks = []lvs.MarkRule{{Value: 1, Mask: 1, Protocol: lvs.TCP, Destination: netip.PrefixFrom(vip.Addr(), 32)}}
-			s.Marks[0].Ports.First, s.Marks[0].Ports.Last, s.machines[1].closed = 20, 20, true
+			s.Marks[0].Ports.First = 20
+			s.Marks[0].Ports.Last = 20
+			s.machines[1].closed = true
 		}, idle},
 		{"proxy ARP", dr, func(s *site) { s.proxy = true }, idle},
 		{"standby", dr, func(s *site) { dropVIP(s); broken(s); s.Standby = []netip.Addr{vip.Addr()} }, idle},
 		{"another director has the VIP", dr, func(s *site) { dropVIP(s); s.others = []probe.MAC{{2, 5: 99}} }, idle},
 		{"routed VIP", dr, func(s *site) { dropVIP(s); s.Services[0].Stats.InPkts = 1 }, from(farAway)},
-		{"VIP on lo of several directors", dr, func(s *site) { s.host.Addresses[2].Interface, s.others = "lo", []probe.MAC{{2, 5: 99}} }, idle},
+		{"VIP on lo of several directors", dr, func(s *site) {
+			s.host.Addresses[2].Interface = "lo"
+			s.others = []probe.MAC{{2, 5: 99}}
+		}, idle},
 		{"weight 0", dr, func(s *site) { broken(s); s.Services[0].Destinations[1].Weight = 0 }, idle},
 		{"the director is the server", dr, func(s *site) {
 			broken(s)
@@ -228,10 +242,12 @@ func TestWatchProbes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := dr()
 		w := s.watch()
-		if run(t, w, s, from(farAway), 59*time.Second, false); s.syns != 2*2*3 {
+		run(t, w, s, from(farAway), 59*time.Second, false)
+		if s.syns != 2*2*3 {
 			t.Errorf("%d SYNs in a minute, want two for each server every 30 s", s.syns)
 		}
-		s.machines[1].lacksVIP, s.syns = true, 0
+		s.machines[1].lacksVIP = true
+		s.syns = 0
 		_, last := run(t, w, s, from(farAway), 10*time.Second, true)
 		if diff := cmp.Diff([]string{"handshakes_stuck 192.0.2.12"}, last); diff != "" || s.syns > 0 {
 			t.Errorf("with no_probes: %d SYNs, and (-want +got):\n%s", s.syns, diff)
@@ -318,7 +334,8 @@ func TestWatchReportsWhatItCannotSee(t *testing.T) {
 				result, _ := w.Poll(t.Context(), false)
 				polls = append(polls, result)
 			}
-			if early, last := polls[2].Problems, polls[10].Problems; len(early) > 0 || len(last) != 1 || last[0].Code != problem.VerdictIncomplete {
+			early, last := polls[2].Problems, polls[10].Problems
+			if len(early) > 0 || len(last) != 1 || last[0].Code != problem.VerdictIncomplete {
 				t.Errorf("%s: got %v after 3 s, and %v after 11 s; want none, and then verdict_incomplete", name, early, last)
 			}
 		})

@@ -85,7 +85,8 @@ func parseConnection(protocol lvs.Protocol, fields []string) (lvs.Connection, er
 		}
 	}
 	if len(fields) > 9 {
-		c.PEName, c.PEData = fields[8], fields[9]
+		c.PEName = fields[8]
+		c.PEData = fields[9]
 	}
 	return c, nil
 }

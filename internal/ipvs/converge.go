@@ -41,7 +41,8 @@ func (t *Table) converge(s *staged) error {
 
 // putService adds or edits a service in the kernel, unless it has these settings.
 func (t *Table) putService(s *staged, to lvs.Service) error {
-	if to = withDefaults(to); s.actual != nil && withDefaults(s.actual.Service) == to {
+	to = withDefaults(to)
+	if s.actual != nil && withDefaults(s.actual.Service) == to {
 		return nil
 	}
 	if err := t.journalService(s); err != nil {
@@ -125,15 +126,22 @@ func (t *Table) dropServer(s *staged, addr netip.AddrPort) error {
 func withDefaults(s lvs.Service) lvs.Service {
 	s.Stats = lvs.Stats{}
 	if s.Family == lvs.IPv6 {
-		s.Netmask, s.PrefixLen = netip.Addr{}, cmp.Or(s.PrefixLen, 128)
+		s.Netmask = netip.Addr{}
+		s.PrefixLen = cmp.Or(s.PrefixLen, 128)
 	} else {
-		s.Netmask, s.PrefixLen = cmp.Or(s.Netmask, netip.AddrFrom4([4]byte{255, 255, 255, 255})), 0
+		s.Netmask = cmp.Or(s.Netmask, netip.AddrFrom4([4]byte{255, 255, 255, 255}))
+		s.PrefixLen = 0
 	}
 	return s
 }
 
 // settingsOf returns what the kernel stores of a server, without counters.
 func settingsOf(d lvs.Destination) lvs.Destination {
-	d.Drain, d.Failed, d.ActiveConns, d.InactConns, d.PersistConns, d.Stats = false, false, 0, 0, 0, lvs.Stats{}
+	d.Drain = false
+	d.Failed = false
+	d.ActiveConns = 0
+	d.InactConns = 0
+	d.PersistConns = 0
+	d.Stats = lvs.Stats{}
 	return d
 }

@@ -122,7 +122,8 @@ func (f *fakeKernel) putServer(k lvs.ServiceKey, d lvs.Destination, exists bool)
 	if err := f.record("server %s=%d", d.Addr, d.Weight); err != nil {
 		return err
 	}
-	if d.Drain = false; f.onlyIPIP {
+	d.Drain = false
+	if f.onlyIPIP {
 		d.TunnelType = lvs.IPIP
 	}
 	if exists {

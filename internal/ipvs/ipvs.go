@@ -91,7 +91,8 @@ func serviceOf(s *netlinkipvs.ServiceExtended) lvs.Service {
 		out.Family = lvs.IPv6
 	}
 	if s.FWMark == 0 {
-		out.Protocol, out.Addr = lvs.Protocol(s.Protocol), netip.AddrPortFrom(s.Address, s.Port)
+		out.Protocol = lvs.Protocol(s.Protocol)
+		out.Addr = netip.AddrPortFrom(s.Address, s.Port)
 	}
 	if out.Flags&lvs.Persistent != 0 {
 		out.Timeout = time.Duration(s.Timeout) * time.Second

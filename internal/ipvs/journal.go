@@ -84,7 +84,8 @@ func (t *Table) putTimeouts(to lvs.Timeouts) error {
 // putSetting sets a sysctl for the operator. If a drain overrides it, the value takes effect when the drain ends.
 func (t *Table) putSetting(name, value string) error {
 	if n := t.readNotes(); n.Overridden[name] != "" {
-		n.Overridden[name], n.changed = value, true
+		n.Overridden[name] = value
+		n.changed = true
 		return nil
 	}
 	return t.writeSetting(name, value)

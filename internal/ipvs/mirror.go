@@ -68,7 +68,8 @@ func (m *Mirror) scan(all bool, f func(lvs.SyncedConnection)) error {
 	var due []lvs.Connection
 	var count int64
 	err = k.connections(func(c lvs.Connection) bool {
-		if count++; m.see(&c, time.Now()) || all && isWorthSharing(&c) {
+		count++
+		if m.see(&c, time.Now()) || all && isWorthSharing(&c) {
 			due = append(due, c)
 		}
 		return true
@@ -99,7 +100,8 @@ func (m *Mirror) see(c *lvs.Connection, now time.Time) bool {
 	if e == nil {
 		return isWorthSharing(c)
 	}
-	e.ownEnd, e.pass = now.Add(c.Expires), m.pass
+	e.ownEnd = now.Add(c.Expires)
+	e.pass = m.pass
 	changed := e.shared.Destination != c.Destination || c.Protocol != lvs.UDP && !c.Template && e.shared.State != c.State
 	return changed || e.ownEnd.Sub(e.peerEnd) > max(c.Expires/4, slack)
 }
@@ -118,7 +120,9 @@ func (m *Mirror) share(k kernel, due []lvs.Connection, f func(lvs.SyncedConnecti
 			if err != nil {
 				return err
 			}
-			m.directory, m.listedAt, fresh = directoryOf(services), time.Now(), true
+			m.directory = directoryOf(services)
+			m.listedAt = time.Now()
+			fresh = true
 			s = m.directory.resolve(c)
 		}
 		if s == nil {

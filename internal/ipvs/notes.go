@@ -40,7 +40,8 @@ func (t *Table) readNotes() *notes {
 		return t.notes
 	}
 	t.notes = &notes{}
-	if text, err := os.ReadFile(filepath.Join(t.folder, notesFile)); err == nil && json.Unmarshal(text, t.notes) != nil {
+	text, err := os.ReadFile(filepath.Join(t.folder, notesFile))
+	if err == nil && json.Unmarshal(text, t.notes) != nil {
 		t.notes = &notes{}
 	}
 	if t.notes.Servers == nil {
@@ -83,7 +84,8 @@ func (t *Table) updateNotes() error {
 			delete(n.Servers, name)
 			n.changed = true
 		default:
-			n.Servers[name], n.changed = now, true
+			n.Servers[name] = now
+			n.changed = true
 		}
 	}
 	if !n.changed {
@@ -114,7 +116,8 @@ func notesOf(s *staged, old map[netip.AddrPort]note) map[netip.AddrPort]note {
 		}
 		n := note{Drain: d.Drain, Persistent: d.Drain && s.desired.Flags&lvs.Persistent != 0}
 		if i := indexOf(s.before, d.Addr); i >= 0 {
-			if n.LastWeight = s.before.Destinations[i].Weight; n.LastWeight == 0 {
+			n.LastWeight = s.before.Destinations[i].Weight
+			if n.LastWeight == 0 {
 				n.LastWeight = old[d.Addr].LastWeight
 			}
 		}

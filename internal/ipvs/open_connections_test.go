@@ -44,7 +44,8 @@ func TestOwnerOfConnection(t *testing.T) {
 				if s.ServiceKey == row.want {
 					want = row.open
 				}
-				if got, err := table.CountOpen(s.ServiceKey, s.Destinations[0].Addr); got != want || err != nil {
+				got, err := table.CountOpen(s.ServiceKey, s.Destinations[0].Addr)
+				if got != want || err != nil {
 					t.Errorf("%s: %v has %d open, %v; want %d", name, s.ServiceKey, got, err, want)
 				}
 			}

@@ -91,8 +91,10 @@ func TestOrderOfChanges(t *testing.T) {
 func TestRefusalLeavesTheRest(t *testing.T) {
 	h := newHost(t)
 	h.onlyIPIP = true
-	gue, multicast := server(4, 1), lvs.Destination{Addr: netip.MustParseAddrPort("224.0.0.1:80")}
-	gue.Forwarding, gue.TunnelType = lvs.Tunnel, lvs.GUE
+	gue := server(4, 1)
+	multicast := lvs.Destination{Addr: netip.MustParseAddrPort("224.0.0.1:80")}
+	gue.Forwarding = lvs.Tunnel
+	gue.TunnelType = lvs.GUE
 	h.do(func(table *Table) error {
 		_ = table.Begin()
 		for want, err := range map[error]error{
@@ -126,7 +128,8 @@ func TestKilled(t *testing.T) {
 				if s := h.find(web); !slices.ContainsFunc(s.Destinations, func(d lvs.Destination) bool { return d.Weight > 0 }) {
 					t.Errorf("the pool is empty after %q", h.log)
 				}
-				if left--; left < 0 {
+				left--
+				if left < 0 {
 					runtime.Goexit()
 				}
 				return nil
@@ -238,14 +241,16 @@ func TestReset(t *testing.T) {
 
 func TestMirror(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, m := newHost(t), NewMirror()
+		h := newHost(t)
+		m := NewMirror()
 		m.connect = func() (kernel, error) { return h.fakeKernel, nil }
 		m.send = func([]lvs.SyncedConnection) error { return nil }
 		expect := func(when string, all bool, want ...uint16) {
 			t.Helper()
 			var got []uint16
 			add := func(c lvs.SyncedConnection) { got = append(got, c.Client.Port()) }
-			next, err := 0, m.Changes(add)
+			next := 0
+			err := m.Changes(add)
 			if all && err == nil {
 				next, err = m.Page(0, add)
 			}
@@ -269,10 +274,14 @@ func TestMirror(t *testing.T) {
 		expect("one is in use, one idle", false, 1)
 		h.conns[0] = connection(1, web, 1, lvs.StateFinWait)
 		expect("closed", false, 1)
-		if stale, newer, unknown := adopt(1, lvs.StateEstablished, time.Minute), adopt(2, lvs.StateEstablished, 0), adopt(4, lvs.StateEstablished, 0); stale != 0 || newer != 1 || unknown != 1 {
+		stale := adopt(1, lvs.StateEstablished, time.Minute)
+		newer := adopt(2, lvs.StateEstablished, 0)
+		unknown := adopt(4, lvs.StateEstablished, 0)
+		if stale != 0 || newer != 1 || unknown != 1 {
 			t.Errorf("adopted: %d stale, %d newer, %d unknown", stale, newer, unknown)
 		}
-		h.conns[1], h.conns[2] = connection(2, web, 1, lvs.StateEstablished), connection(4, web, 1, lvs.StateEstablished)
+		h.conns[1] = connection(2, web, 1, lvs.StateEstablished)
+		h.conns[2] = connection(4, web, 1, lvs.StateEstablished)
 		expect("adopted", false)
 	})
 }

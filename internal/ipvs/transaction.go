@@ -114,7 +114,8 @@ func (t *Table) stage(k lvs.ServiceKey) (*staged, error) {
 
 func (tx *transaction) add(k lvs.ServiceKey, state *lvs.ServiceState) *staged {
 	s := &staged{key: k, before: state, actual: clone(state), desired: clone(state)}
-	tx.services[k], tx.order = s, append(tx.order, s)
+	tx.services[k] = s
+	tx.order = append(tx.order, s)
 	return s
 }
 
@@ -128,7 +129,8 @@ func clone(s *lvs.ServiceState) *lvs.ServiceState {
 // rollBack ends the open transaction, if there is one, and undoes its changes.
 func (t *Table) rollBack() error {
 	tx := t.tx
-	if t.tx = nil; tx == nil || tx.journal == nil {
+	t.tx = nil
+	if tx == nil || tx.journal == nil {
 		return nil
 	}
 	t.notes = nil // they may hold changes that were not saved

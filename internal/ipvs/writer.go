@@ -156,7 +156,8 @@ func (w *writer) send() error {
 	if err != nil || n < unix.NLMSG_HDRLEN+4 {
 		return fmt.Errorf("read the answer of ip_vs: %w", cmp.Or(err, errors.New("it is too short")))
 	}
-	if code := int32(binary.NativeEndian.Uint32(w.answer[unix.NLMSG_HDRLEN:])); binary.NativeEndian.Uint16(w.answer[4:]) == unix.NLMSG_ERROR && code != 0 {
+	code := int32(binary.NativeEndian.Uint32(w.answer[unix.NLMSG_HDRLEN:]))
+	if binary.NativeEndian.Uint16(w.answer[4:]) == unix.NLMSG_ERROR && code != 0 {
 		return unix.Errno(-code)
 	}
 	return nil

@@ -57,7 +57,9 @@ func (l *Lab) upServer() error {
 	}
 	cfg := realserver.Config{VIPs: l.Topology.VIPs, Record: record}
 	if l.Config.Mode == TUN {
-		cfg.Tunnel, cfg.Ports, cfg.Interfaces = realserver.XDP, []uint16{TunnelPort}, []string{"eth0"}
+		cfg.Tunnel = realserver.XDP
+		cfg.Ports = []uint16{TunnelPort}
+		cfg.Interfaces = []string{"eth0"}
 	}
 	_, err = realserver.Up(cfg) // only the kernel's tunnel devices give warnings
 	return err
@@ -93,7 +95,8 @@ func (l *Lab) addVIPs() error {
 	for _, vip := range l.Topology.VIPs {
 		addr := addrOf(netip.PrefixFrom(vip, vip.BitLen()))
 		if vip.Is6() {
-			addr.ValidLft, addr.PreferedLft = math.MaxUint32, 0
+			addr.ValidLft = math.MaxUint32
+			addr.PreferedLft = 0
 		}
 		if err := netlink.AddrAdd(link, addr); err != nil {
 			return fmt.Errorf("add %v: %w", vip, err)

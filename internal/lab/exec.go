@@ -34,7 +34,8 @@ func (l *Lab) checkNode(node string) error {
 // Command prepares a command for Start. The names drover, ipvsadm, ipvsadm-save and ipvsadm-restore resolve to
 // Config.Program, both for the command and for its children.
 func (l *Lab) Command(ctx context.Context, name string, args ...string) *exec.Cmd {
-	if own := filepath.Join(l.programFolder(), name); filepath.Base(name) == name {
+	own := filepath.Join(l.programFolder(), name)
+	if filepath.Base(name) == name {
 		if _, err := os.Stat(own); err == nil {
 			name = own
 		}
@@ -71,7 +72,8 @@ func (l *Lab) Exec(ctx context.Context, node string, args ...string) ([]byte, er
 	}
 	var stdout, stderr bytes.Buffer
 	cmd := l.CommandOn(ctx, node, args...)
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
 	err := l.Start(node, cmd)
 	if err == nil {
 		err = cmd.Wait()

@@ -94,7 +94,8 @@ func (l *Lab) Accepted(node string) (n int, err error) {
 		}
 		_, tcp, _ := strings.Cut(string(text), "\nTcp:") // a line of names, and a line of values
 		names, values, _ := strings.Cut(tcp, "\nTcp:")
-		column, numbers := slices.Index(strings.Fields(names), "PassiveOpens"), strings.Fields(values)
+		column := slices.Index(strings.Fields(names), "PassiveOpens")
+		numbers := strings.Fields(values)
 		if column < 0 || column >= len(numbers) {
 			return errors.New("/proc/net/snmp has no PassiveOpens")
 		}

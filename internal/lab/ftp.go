@@ -68,7 +68,8 @@ func (s *ftpSession) passive(command string) string {
 	s.data.Close()
 	local := s.control.LocalAddr().(*net.TCPAddr).IP
 	var err error
-	if s.data, err = net.ListenTCP("tcp", &net.TCPAddr{IP: local}); err != nil || s.data.SetDeadline(s.deadline) != nil {
+	s.data, err = net.ListenTCP("tcp", &net.TCPAddr{IP: local})
+	if err != nil || s.data.SetDeadline(s.deadline) != nil {
 		return "425 Can't open a data port"
 	}
 	port := s.data.Addr().(*net.TCPAddr).Port

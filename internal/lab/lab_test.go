@@ -132,7 +132,8 @@ func TestUpTwice(t *testing.T) {
 }
 
 func TestTwoLabs(t *testing.T) {
-	first, second := upLab(t, Config{Mode: DR}), upLab(t, Config{Mode: NAT})
+	first := upLab(t, Config{Mode: DR})
+	second := upLab(t, Config{Mode: NAT})
 	askServer(t, first, "rs1", first.Topology.Addr("rs1", V4))
 	askServer(t, second, "rs1", second.Topology.Addr("rs1", V4))
 	must.NoError(t, first.Down())

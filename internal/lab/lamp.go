@@ -54,7 +54,11 @@ func (s LAMP) DirectorNodes() []string {
 }
 
 func (c Config) completeLAMP() (Config, error) {
-	c.Mode, c.Layout, c.Family, c.MTU, c.Directors = DR, Router, V4, defaultMTU, len(Directors)
+	c.Mode = DR
+	c.Layout = Router
+	c.Family = V4
+	c.MTU = defaultMTU
+	c.Directors = len(Directors)
 	if c.Server != Apache && c.Server != Nginx {
 		return c, fmt.Errorf("%w: server %q: expected apache or nginx", ErrConfig, c.Server)
 	}

@@ -68,7 +68,8 @@ func (l *Lab) powerOff(node string) error {
 
 // powerOn boots a machine in a new network namespace, so that no VIP or sysctl survives from before.
 func (l *Lab) powerOn(ctx context.Context, node string) error {
-	port, name := l.machinePort(node), l.Namespace(node)
+	port := l.machinePort(node)
+	name := l.Namespace(node)
 	steps := []func() error{
 		func() error { return l.Do(Segment, port.unplug) },
 		func() error { return l.ifOurs(name, func() error { return deleteNamespace(name) }) },

@@ -79,7 +79,8 @@ func (l *Lab) spawn(node, logFile string, cmd *exec.Cmd) (Process, error) {
 		return Process{}, err
 	}
 	defer log.Close()
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	cmd.Dir, cmd.Env = "/", append(cmd.Environ(), namespace.NodeVariable+"="+node)
 	cmd.SysProcAttr = cmp.Or(cmd.SysProcAttr, &syscall.SysProcAttr{})
 	cmd.SysProcAttr.Setsid = true

@@ -26,13 +26,15 @@ func (c Config) services() (text string) {
 	if c.Directors > 1 {
 		text = c.vrrp()
 	}
-	t, method := plan(c), strings.ToUpper(string(c.Mode))
+	t := plan(c)
+	method := strings.ToUpper(string(c.Mode))
 	if c.Mode == FNAT {
 		text += "\nlocal_address_group local {\n"
 		for _, prefix := range frontNet.only(c.Family).Prefixes {
 			text += fmt.Sprintf("    %v\n", host(prefix, localHost))
 		}
-		text, method = text+"}\n", method+"\n    laddr_group_name local"
+		text = text + "}\n"
+		method = method + "\n    laddr_group_name local"
 	}
 	for _, family := range []Family{V4, V6} {
 		if !t.VIP(family).IsValid() {

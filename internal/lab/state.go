@@ -65,7 +65,11 @@ func Open(name string) (*Lab, error) {
 	if err := json.Unmarshal(text, &s); err != nil {
 		return nil, fmt.Errorf("read state %s: %w", l.stateFile(), err)
 	}
-	l.Config, l.namespaces, l.processes, l.disks, l.helpers = s.Config, s.Namespaces, s.Processes, s.Disks, s.Helpers
+	l.Config = s.Config
+	l.namespaces = s.Namespaces
+	l.processes = s.Processes
+	l.disks = s.Disks
+	l.helpers = s.Helpers
 	l.Topology = plan(l.Config)
 	return l, nil
 }
@@ -75,6 +79,7 @@ func Open(name string) (*Lab, error) {
 func (l *Lab) refresh() {
 	segment := l.Namespace(Segment) // a later lab of the same name has another cookie
 	if now, err := Open(l.Config.Name); err == nil && now.namespaces[segment] == l.namespaces[segment] {
-		l.namespaces, l.processes = now.namespaces, now.processes
+		l.namespaces = now.namespaces
+		l.processes = now.processes
 	}
 }

@@ -114,7 +114,8 @@ func whoAnswers(t *testing.T, l *Lab, asker, network string, addr netip.Addr, ex
 				return err
 			}
 			if mac := answers(frame[:n], addr); mac != "" {
-				if macs = append(macs, mac); len(macs) < expected {
+				macs = append(macs, mac)
+				if len(macs) < expected {
 					continue
 				}
 				if err := conn.SetReadDeadline(time.Now().Add(500 * time.Millisecond)); err != nil {
@@ -136,7 +137,8 @@ func whoAnswers(t *testing.T, l *Lab, asker, network string, addr netip.Addr, ex
 // solicitation is an ARP request (RFC 826) or a neighbour solicitation (RFC 4861, Section 4.3), and
 // the group it goes to.
 func solicitation(from Port, target netip.Addr) ([]byte, net.HardwareAddr) {
-	mac, source := net.HardwareAddr(from.MAC), from.addrLike(target).AsSlice()
+	mac := net.HardwareAddr(from.MAC)
+	source := from.addrLike(target).AsSlice()
 	if target.Is4() {
 		to := net.HardwareAddr{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}
 		return serialize(

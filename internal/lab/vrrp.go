@@ -42,9 +42,11 @@ func (c Config) vrrp() string {
 	}
 	var members []string
 	for i, vip := range t.VIPs {
-		name, addresses := "4", fmt.Sprintf("        %v\n", vip)
+		name := "4"
+		addresses := fmt.Sprintf("        %v\n", vip)
 		if vip.Is6() { // RFC 9568, Section 5.2.9: the first is link-local
-			name, addresses = "6", "        fe80::100/64\n"+addresses
+			name = "6"
+			addresses = "        fe80::100/64\n" + addresses
 		}
 		back := ""
 		if i < len(t.Gateways) && t.Gateways[i] != vip {

@@ -20,7 +20,9 @@ import (
 // oneRequest returns the errors of a test with one request.
 func oneRequest(t *testing.T, o Options) []Failure {
 	t.Helper()
-	o.Rate, o.Duration, o.Timeout = 1, time.Second, time.Minute
+	o.Rate = 1
+	o.Duration = time.Second
+	o.Timeout = time.Minute
 	r, err := Run(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
@@ -65,7 +67,8 @@ func TestCausesOfAnswers(t *testing.T) {
 			"/location": "HTTP/1.1 302 Found\r\nLocation: http://[\r\n\r\n",
 		}[r.URL.Path])
 	})
-	plain, secure := httptest.NewServer(handler), httptest.NewUnstartedServer(handler)
+	plain := httptest.NewServer(handler)
+	secure := httptest.NewUnstartedServer(handler)
 	secure.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, 0)
 	secure.StartTLS()
 	defer plain.Close()

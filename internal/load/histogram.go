@@ -34,12 +34,14 @@ type Percentiles struct {
 
 func (h *histogram) add(d time.Duration, times uint64) {
 	if h.count == 0 {
-		h.buckets, h.min = map[int]uint64{}, d
+		h.buckets = map[int]uint64{}
+		h.min = d
 	}
 	h.buckets[int(math.Log(float64(max(d, 1)))/math.Log(bucketGrowth))] += times
 	h.count += times
 	h.sum += float64(d) * float64(times)
-	h.min, h.max = min(h.min, d), max(h.max, d)
+	h.min = min(h.min, d)
+	h.max = max(h.max, d)
 }
 
 // percentiles uses the nearest rank. All are zero for an empty histogram.
@@ -51,7 +53,8 @@ func (h *histogram) percentiles() Percentiles {
 	at := func(perMille uint64) time.Duration {
 		var seen uint64
 		for _, bucket := range order {
-			if seen += h.buckets[bucket]; seen*1000 >= h.count*perMille {
+			seen += h.buckets[bucket]
+			if seen*1000 >= h.count*perMille {
 				return min(h.max, time.Duration(math.Pow(bucketGrowth, float64(bucket+1))))
 			}
 		}

@@ -42,7 +42,8 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 				sum.add(s)
 			}
 		case <-tick.C:
-			if p := sum.progress(); o.Progress != nil {
+			p := sum.progress()
+			if o.Progress != nil {
 				o.Progress(p)
 			}
 		}

@@ -36,7 +36,8 @@ func (p *pipes) Addr() net.Addr { return &net.TCPAddr{} }
 // runAgainst runs a test against a handler. Call it inside synctest.Test.
 func runAgainst(ctx context.Context, t *testing.T, o Options, handler http.HandlerFunc) *Result {
 	t.Helper()
-	listener, server := &pipes{conns: make(chan net.Conn)}, &http.Server{Handler: handler}
+	listener := &pipes{conns: make(chan net.Conn)}
+	server := &http.Server{Handler: handler}
 	go func() { _ = server.Serve(listener) }()
 	defer time.Sleep(time.Hour) // handlers end
 	defer server.Close()

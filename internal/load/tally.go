@@ -80,7 +80,8 @@ func (t *tally) addSuccess(s Sample) {
 	if t.sum.Succeeded == 0 {
 		t.first = end
 	}
-	t.first, t.last = min(t.first, end), max(t.last, end)
+	t.first = min(t.first, end)
+	t.last = max(t.last, end)
 	t.sum.Succeeded++
 	t.recentSucceeded++
 }
@@ -112,7 +113,8 @@ func (t *tally) addAnswer(s Sample) {
 	if t.servers[name] == nil {
 		t.servers[name] = &serverTally{}
 	}
-	if t.servers[name].answers++; s.timed() {
+	t.servers[name].answers++
+	if s.timed() {
 		t.servers[name].latency.add(s.Latency, 1)
 	}
 }
@@ -138,7 +140,10 @@ func (t *tally) addToSecond(s Sample, times uint64) {
 }
 
 func (t *tally) closeSecond(n int) {
-	p, second := t.open[n].percentiles(), &t.sum.Seconds[n]
-	second.P50, second.P99, second.Max = p.P50, p.P99, p.Max
+	p := t.open[n].percentiles()
+	second := &t.sum.Seconds[n]
+	second.P50 = p.P50
+	second.P99 = p.P99
+	second.Max = p.Max
 	delete(t.open, n)
 }

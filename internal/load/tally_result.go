@@ -13,7 +13,8 @@ func (t *tally) progress() Progress {
 		Elapsed: time.Since(t.plan.start), Requests: t.sum.Requests, Failed: t.sum.Failed, Waiting: t.waiting(),
 		Succeeded: t.recentSucceeded, P99: t.recent.percentiles().P99,
 	}
-	t.recent, t.recentSucceeded = histogram{}, 0
+	t.recent = histogram{}
+	t.recentSucceeded = 0
 	return p
 }
 
@@ -42,11 +43,15 @@ func (t *tally) result(wire *transport) *Result {
 	}
 	r := &t.sum
 	if r.Requests < t.plan.total {
-		r.Interrupted, r.Unfinished, r.Duration = true, t.waiting(), min(r.Duration, time.Since(t.plan.start))
+		r.Interrupted = true
+		r.Unfinished = t.waiting()
+		r.Duration = min(r.Duration, time.Since(t.plan.start))
 	}
-	r.Connections, r.PeakConnections = wire.opened.Load(), min(wire.peak, r.MaxConnections)
+	r.Connections = wire.opened.Load()
+	r.PeakConnections = min(wire.peak, r.MaxConnections)
 	r.Resent = wire.resent.Load()
-	r.Latency, r.Response = t.latency.percentiles(), t.response.percentiles()
+	r.Latency = t.latency.percentiles()
+	r.Response = t.response.percentiles()
 	r.Throughput = float64(r.Succeeded) / max(r.Duration, t.last-t.first, time.Millisecond).Seconds()
 	for _, f := range t.failures {
 		r.Errors = append(r.Errors, *f)

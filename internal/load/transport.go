@@ -123,13 +123,15 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 }
 
 func (e *exchange) fail(err error) error {
-	e.err, e.aborted = err, e.test.Err() != nil
+	e.err = err
+	e.aborted = e.test.Err() != nil
 	return err
 }
 
 func (e *exchange) Read(p []byte) (int, error) {
 	n, err := e.body.Read(p)
-	if e.bytes += uint64(n); err != nil && err != io.EOF {
+	e.bytes += uint64(n)
+	if err != nil && err != io.EOF {
 		return n, e.fail(err)
 	}
 	return n, err
@@ -156,10 +158,12 @@ func (t *transport) sample(r *vegeta.Result) (s Sample, finished bool) {
 			s.Detail = "it began, but did not end"
 		}
 	case r.Code == 0: // net/http's client has refused the response
-		s.Cause, s.Detail = Other, "the response is invalid, such as a redirect to a malformed URL"
+		s.Cause = Other
+		s.Detail = "the response is invalid, such as a redirect to a malformed URL"
 	default:
 		s.Cause = causeOfStatus(s.Status)
-		s.Server, s.Location = r.Headers.Get(t.options.ServerHeader), r.Headers.Get("Location")
+		s.Server = r.Headers.Get(t.options.ServerHeader)
+		s.Location = r.Headers.Get("Location")
 	}
 	return s, !e.aborted
 }

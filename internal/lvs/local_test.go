@@ -10,7 +10,9 @@ func TestLocalAddresses(t *testing.T) {
 	if err := set.UnmarshalText([]byte("2001:db8::1 192.0.2.9 ::ffff:192.0.2.1 192.0.2.9")); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := set.String(), "192.0.2.1 192.0.2.9 2001:db8::1"; got != want || set.Len() != 3 || len(set.Of(IPv4)) != 2 {
+	got := set.String()
+	want := "192.0.2.1 192.0.2.9 2001:db8::1"
+	if got != want || set.Len() != 3 || len(set.Of(IPv4)) != 2 {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	extra := netip.MustParseAddr("192.0.2.5")

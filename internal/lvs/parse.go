@@ -12,7 +12,8 @@ import (
 func ParseServiceKey(text string) (ServiceKey, error) {
 	kind, rest, ok := strings.Cut(text, "/")
 	if !ok {
-		kind, rest = "tcp", text
+		kind = "tcp"
+		rest = text
 	}
 	switch kind {
 	case "tcp":

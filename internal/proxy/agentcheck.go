@@ -48,23 +48,29 @@ func (p *Proxy) serveAgentCheck(l net.Listener) func() {
 // agentAnswer returns the state of a server in HAProxy's words. A name has the state of its best address. Each answer sets
 // both the administrative state and the health, because HAProxy keeps whichever an answer leaves out.
 func agentAnswer(pool *upstream.PoolStatus, server string) string {
-	answer, best := "down #unknown server", int64(-4)
+	answer := "down #unknown server"
+	best := int64(-4)
 	for i := range pool.Servers {
 		s := &pool.Servers[i]
 		if s.Host != server && s.Name != server {
 			continue
 		}
-		rank, text := s.Share, fmt.Sprintf("ready up %d%%", max(s.Share/10/int64(max(s.Configured, 1)), 1))
+		rank := s.Share
+		text := fmt.Sprintf("ready up %d%%", max(s.Share/10/int64(max(s.Configured, 1)), 1))
 		switch {
 		case s.Override != nil && upstream.Out(*s.Override):
-			rank, text = -3, "maint"
+			rank = -3
+			text = "maint"
 		case !s.Alive || pool.Sorry != nil && !pool.Quorum:
-			rank, text = -2, "ready down"
+			rank = -2
+			text = "ready down"
 		case s.Share == 0:
-			rank, text = -1, "drain up"
+			rank = -1
+			text = "drain up"
 		}
 		if rank > best {
-			answer, best = text, rank
+			answer = text
+			best = rank
 		}
 	}
 	return answer

@@ -16,7 +16,9 @@ import (
 )
 
 func TestOverrides(t *testing.T) {
-	a, b, agent := addressOf(backend(t, "a")), addressOf(backend(t, "b")), freePort(t)
+	a := addressOf(backend(t, "a"))
+	b := addressOf(backend(t, "b"))
+	agent := freePort(t)
 	f := start(t, site(freePort(t), a, b)+"proxy {\nagent_check "+agent+"\n}\n")
 	state := func(server string) string {
 		c := must.Get(dial(agent))
@@ -60,7 +62,8 @@ func TestVerdictOfPools(t *testing.T) {
 	up := upstream.ServerStatus{ServerStatus: status.ServerStatus{Alive: true}, Share: 1, Requests: 1}
 	var down upstream.ServerStatus
 	silent, disabled := up, down
-	silent.Unanswered, disabled.Override = silentAfter, &status.Override{Disabled: true}
+	silent.Unanswered = silentAfter
+	disabled.Override = &status.Override{Disabled: true}
 	servers := func(s ...upstream.ServerStatus) []upstream.ServerStatus { return s }
 	serves := &status.SorryStatus{Serves: true}
 	for _, row := range []struct {
@@ -91,7 +94,8 @@ func TestVerdictOfPools(t *testing.T) {
 }
 
 func TestRunFolders(t *testing.T) {
-	session, uid := t.TempDir(), os.Geteuid()
+	session := t.TempDir()
+	uid := os.Geteuid()
 	for _, row := range []struct {
 		uid             int
 		variable, value string
@@ -105,7 +109,8 @@ func TestRunFolders(t *testing.T) {
 		p := Places{UID: row.uid, Getenv: func(name string) string { return map[string]string{row.variable: row.value}[name] }}
 		expect(t, row.variable, p.runFolders()[0], row.want)
 	}
-	if a, b := NameFor("站点", "/a"), NameFor("站点", "/b"); a == b || CheckName(a) != nil || CheckName("../x") == nil {
+	a, b := NameFor("站点", "/a"), NameFor("站点", "/b")
+	if a == b || CheckName(a) != nil || CheckName("../x") == nil {
 		t.Errorf("the names are %q and %q", a, b)
 	}
 }

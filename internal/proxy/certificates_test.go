@@ -24,7 +24,8 @@ func TestCertificatesInVerdict(t *testing.T) {
 		"critical certificate_overdue, warning renewal_fails": {State: certs.Valid, Overdue: true, Error: "refused"},
 	} {
 		c.Names = []string{"a.example"}
-		s, got := &Status{}, []string{}
+		s := &Status{}
+		got := []string{}
 		judgeCertificate(s, &c)
 		for _, p := range s.problems {
 			got = append(got, fmt.Sprint(p.Level, " ", strings.TrimPrefix(string(p.Code), "proxy_")))

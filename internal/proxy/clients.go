@@ -155,7 +155,8 @@ func (c *replayConn) Read(p []byte) (int, error) {
 		return c.halfCloser.Read(p)
 	}
 	n := copy(p, c.unread)
-	if c.unread = c.unread[n:]; len(c.unread) == 0 {
+	c.unread = c.unread[n:]
+	if len(c.unread) == 0 {
 		c.unread = nil // frees them
 	}
 	return n, nil

@@ -30,7 +30,8 @@ func TestFullProxyEvictsIdleConnections(t *testing.T) {
 	t.Parallel()                                                               // it waits for the grace
 	const stream = "\x00\x00\x06\x01\x05\x00\x00\x00\x01\x82\x86\x84\x01\x01a" // GET http://a/
 	from := func(client string) string { return "PROXY TCP6 " + client + " 2001:db8::80 4000 80\r\n" }
-	certificate, server := filepath.Join(t.TempDir(), "pem"), addressOf(backend(t, "~"))
+	certificate := filepath.Join(t.TempDir(), "pem")
+	server := addressOf(backend(t, "~"))
 	writeCertificate(t, certificate, "a")
 	var rows sync.WaitGroup
 	defer rows.Wait()
@@ -129,7 +130,8 @@ func TestOneClientsSlowRequestsShutNobodyOut(t *testing.T) {
 			}
 			c, _, _ := http.NewResponseController(w).Hijack()
 			defer c.Close()
-			if slow.Add(1); r.Header["Upgrade"] != nil {
+			slow.Add(1)
+			if r.Header["Upgrade"] != nil {
 				fmt.Fprint(c, "HTTP/1.1 101 OK\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n")
 			} else if r.Method == http.MethodGet {
 				fmt.Fprint(c, "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nx")
@@ -202,7 +204,8 @@ func TestEndlessRequestsKeepNoSlot(t *testing.T) {
 func TestRequestRenewsTheGrace(t *testing.T) {
 	t.Parallel() // it waits for the grace
 	f := start(t, site(freePort(t), addressOf(backend(t, "a")))+"proxy {\nmax_connections 2\nheader_timeout 10m\n}\n")
-	older, newer := must.Get(dial(f.address)), must.Get(dial(f.address))
+	older := must.Get(dial(f.address))
+	newer := must.Get(dial(f.address))
 	defer older.Close()
 	defer newer.Close()
 	must.Eventually(t, "the proxy is full", func() bool { return f.Status().Connections.Open == 2 })

@@ -124,12 +124,14 @@ type flooder struct {
 func newFlooder(t *testing.T, address string, http1 bool) *flooder {
 	c := &flooder{conn: must.Get(dial(address))}
 	t.Cleanup(func() { c.Close() })
-	if c.out = bufio.NewWriter(c.Conn); engine.IsStandard() { // whose ends differ, and may never come
+	c.out = bufio.NewWriter(c.Conn)
+	if engine.IsStandard() { // whose ends differ, and may never come
 		must.NoError(t, c.SetDeadline(time.Now().Add(1200*time.Millisecond)))
 	}
 	if !http1 {
 		c.Framer = h2.NewFramer(c.out, c.in)
-		c.AllowIllegalWrites, c.ReadMetaHeaders = true, hpack.NewDecoder(4<<10, nil)
+		c.AllowIllegalWrites = true
+		c.ReadMetaHeaders = hpack.NewDecoder(4<<10, nil)
 		c.text(h2.ClientPreface)
 		c.frame(h2.FrameSettings, 0, 0, "")
 	}
@@ -169,7 +171,8 @@ func (c *flooder) next() string {
 	var err error
 	if c.Framer == nil {
 		var r *http.Response
-		if r, err = http.ReadResponse(c.in, nil); err == nil {
+		r, err = http.ReadResponse(c.in, nil)
+		if err == nil {
 			_, _ = io.Copy(io.Discard, r.Body) // the next read fails too
 			return fmt.Sprint(r.StatusCode)
 		}

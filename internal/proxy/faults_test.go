@@ -12,7 +12,8 @@ import (
 )
 
 func TestOwnFaultsAreProblems(t *testing.T) {
-	folder, port := t.TempDir(), freePort(t)
+	folder := t.TempDir()
+	port := freePort(t)
 	blocks := fmt.Sprintf(`proxy { buffer_folder %s/none }
 		pool app { real_server %s }
 		site * { listen %s

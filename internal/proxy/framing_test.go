@@ -13,7 +13,9 @@ import (
 
 func TestTwoFramingsEndTheConnection(t *testing.T) {
 	const both = "|Host: a|Connection: keep-alive|Content-Length: 5|Transfer-Encoding: chunked||0||"
-	plain, secure, certificate := freePort(t), freePort(t), filepath.Join(t.TempDir(), "pem")
+	plain := freePort(t)
+	secure := freePort(t)
+	certificate := filepath.Join(t.TempDir(), "pem")
 	writeCertificate(t, certificate, "a")
 	start(t, site(plain+"\nlisten "+secure+" tls\ncertificate "+certificate+"\nheader Connection keep-alive", addressOf(backend(t, "a"))))
 	for _, row := range []struct {

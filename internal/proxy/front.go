@@ -105,7 +105,8 @@ type webClient struct {
 
 func (c *webClient) Serve(w message.Client, r *message.Request) {
 	slot := &c.conn.slot
-	yields, upgrade := c.conn.limiter.MustYield(slot), r.Header.Has("Upgrade")
+	yields := c.conn.limiter.MustYield(slot)
+	upgrade := r.Header.Has("Upgrade")
 	slot.Begin()
 	// No "Connection: close" answers a cancelled request or an upgrade, so a series of those could keep the slot for ever.
 	defer func() { slot.End(r.Context.Err() == nil && (!yields || !upgrade)) }()

@@ -25,7 +25,9 @@ func writeCertificate(t *testing.T, path, name string) {
 }
 
 func TestProtocolsAndCertificates(t *testing.T) {
-	secure, plain, folder := freePort(t), freePort(t), t.TempDir()
+	secure := freePort(t)
+	plain := freePort(t)
+	folder := t.TempDir()
 	blocks := site(plain, addressOf(backend(t, "a")))
 	for _, name := range []string{"one.example", "two.example"} {
 		writeCertificate(t, filepath.Join(folder, name), name)
@@ -72,7 +74,8 @@ func TestReloadChangesTheEngine(t *testing.T) {
 
 func TestProxyProtocol(t *testing.T) {
 	const header, request = "PROXY TCP4 203.0.113.7 192.0.2.1 4000 80\r\n", "GET /client HTTP/1.1\r\nHost: x\r\n\r\n"
-	listen, a := freePort(t), addressOf(backend(t, "a"))
+	listen := freePort(t)
+	a := addressOf(backend(t, "a"))
 	f := start(t, site(listen+" accept_proxy 127.0.0.0/8", a))
 	silent := must.Get(dial(listen)) // must not hold up the others
 	defer silent.Close()
@@ -86,12 +89,14 @@ func TestProxyProtocol(t *testing.T) {
 }
 
 func TestLimits(t *testing.T) {
-	listen, a := freePort(t), addressOf(backend(t, "a"))
+	listen := freePort(t)
+	a := addressOf(backend(t, "a"))
 	f := start(t, site(listen, a)+"proxy {\nmax_connections 1\nmax_header 8K\n}\n")
 	expect(t, "a long header", once(listen, "GET / HTTP/1.1\r\nHost: x\r\nX: "+strings.Repeat("x", 13<<10)+"\r\n\r\n"), "431 <nil>")
 	first := must.Get(dial(listen))
 	expect(t, "the first client", first.send("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n"), "100 <nil>")
-	second, began := make(chan string), time.Now()
+	second := make(chan string)
+	began := time.Now()
 	go func() { second <- once(listen, plainGet) }()
 	must.Eventually(t, "the second client waits", func() bool { return f.Status().Connections.LastFull.After(began) })
 	expect(t, "verdict", f.codes(), "critical proxy_connections_full")
@@ -101,7 +106,8 @@ func TestLimits(t *testing.T) {
 	expect(t, "the second client", <-second, "a")
 
 	f.reload(site(listen, a) + "proxy {\nheader_timeout 0.05\n}\n")
-	if got := once(listen, "GET / HTTP/1.1\r\n"); !strings.HasSuffix(got, "EOF") && !strings.HasPrefix(got, "40") {
+	got := once(listen, "GET / HTTP/1.1\r\n")
+	if !strings.HasSuffix(got, "EOF") && !strings.HasPrefix(got, "40") {
 		t.Errorf("an unfinished header: %s", got)
 	}
 }
@@ -127,7 +133,8 @@ func TestSlowClientsStayUnderMemoryCap(t *testing.T) {
 	_, line, _ := strings.Cut(string(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)))), "VmHWM:")
 	var peak int
 	must.Get(fmt.Sscan(line, &peak))
-	if t.Logf("%d kB at most", peak); peak > limit {
+	t.Logf("%d kB at most", peak)
+	if peak > limit {
 		t.Errorf("that is above %d kB", limit)
 	}
 }

@@ -52,7 +52,8 @@ func NewHelper[S any](load func(source S) (c *model.Config, warnings []string, e
 		h := &helper{helperOptions: s.helperOptions}
 		h.files = privsep.Policy{UID: s.uid, Rights: h.rights, Below: h.below}
 		loadConfig.Handle(calls, func(context.Context, privsep.None, []*os.File) (l loaded, err error) {
-			if l.Config, l.Warnings, err = load(s.source); err == nil {
+			l.Config, l.Warnings, err = load(s.source)
+			if err == nil {
 				h.mu.Lock()
 				defer h.mu.Unlock()
 				h.next = namedBy(l.Config)
@@ -89,7 +90,8 @@ func (h *helper) handle(calls privsep.Handlers) {
 		return b.open()
 	})
 	trail := audit.In(h.state)
-	trail.Done.Open, trail.Refused.Open = h.files.Open, h.files.Open
+	trail.Done.Open = h.files.Open
+	trail.Refused.Open = h.files.Open
 	addToAudit.Handle(calls, func(_ context.Context, c control.Change, _ []*os.File) (privsep.None, error) {
 		return privsep.None{}, trail.Add(c)
 	})
@@ -117,7 +119,8 @@ func (h *helper) rights(path string) privsep.Rights {
 
 func (h *helper) below(root, name string) (rights privsep.Rights) {
 	for _, n := range h.named() {
-		if rights |= n.files[root] & (privsep.Look | privsep.Leave); n.serves(root, name) {
+		rights |= n.files[root] & (privsep.Look | privsep.Leave)
+		if n.serves(root, name) {
 			rights |= privsep.Read
 		}
 	}
@@ -128,7 +131,8 @@ func (h *helper) below(root, name string) (rights privsep.Rights) {
 func (h *helper) commit(context.Context, privsep.None, []*os.File) (none privsep.None, _ error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.previous, h.current = h.current, h.next
+	h.previous = h.current
+	h.current = h.next
 	go debug.FreeOSMemory() // the helper is idle until the next reload
 	socket, err := h.files.Open(h.socket, unix.O_PATH, 0)
 	if err != nil {

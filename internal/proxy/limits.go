@@ -26,7 +26,8 @@ func (p *Proxy) setLimits(c *model.Config) {
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &files) == nil {
 		// Each client may need a connection to a server too.
 		if possible := max(int(min(files.Cur, 1<<30))-spareFiles, 32) / 2; possible < connections {
-			if connections = possible; c.MaxConnections > 0 {
+			connections = possible
+			if c.MaxConnections > 0 {
 				p.options.Log.Warn("max_connections is lowered to fit the limit on open files: raise ulimit -n", "connections", possible)
 			}
 		}

@@ -42,13 +42,16 @@ func TestMain(m *testing.M) {
 	o := optionsIn(os.Args[2])
 	o.LimitMemory = func(bytes int64) { debug.SetMemoryLimit(bytes) }
 	var err error
-	if o.Predecessor, err = Inherit(); err == nil {
+	o.Predecessor, err = Inherit()
+	if err == nil {
 		if os.Args[1] == "separate" {
-			o.Command[1], o.Log = "separate", slog.Default()
+			o.Command[1] = "separate"
+			o.Log = slog.Default()
 			defer must.Get(Separate(&o, testHelper, o.File, privsep.Nobody))()
 		}
 		var p *Proxy
-		if p, err = Start(o); err == nil {
+		p, err = Start(o)
+		if err == nil {
 			p.Run(ctx)
 		}
 	}
@@ -114,7 +117,10 @@ func (f *fixture) run() {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan struct{})
 	go func() { defer close(ended); p.Run(ctx) }()
-	f.Proxy, f.api, f.address, f.ended = p, NewClient("test", o.Socket), p.Status().Listeners[0].Address, ended
+	f.Proxy = p
+	f.api = NewClient("test", o.Socket)
+	f.address = p.Status().Listeners[0].Address
+	f.ended = ended
 	f.stop = func() { cancel(); <-ended }
 	f.t.Cleanup(func() { p.cut(); f.stop() })
 }
@@ -202,7 +208,8 @@ func dial(address string) (*conn, error) {
 func (c *conn) send(request string) string {
 	fmt.Fprint(c, request)
 	r, err := http.ReadResponse(c.in, nil)
-	if c.closes = err != nil || r.Close; err != nil {
+	c.closes = err != nil || r.Close
+	if err != nil {
 		return err.Error()
 	}
 	body, err := io.ReadAll(r.Body)

@@ -104,7 +104,8 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 func expiries(list []certs.Status) map[[2]string]int64 {
 	ends := map[[2]string]int64{}
 	for i := range list {
-		c, name := &list[i], ""
+		c := &list[i]
+		name := ""
 		if len(c.Names) > 0 {
 			name = c.Names[0]
 		}

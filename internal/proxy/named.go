@@ -32,7 +32,8 @@ func namedBy(c *model.Config) named {
 			n.allow(privsep.Delete, path)
 		}
 	}
-	if n.allow(privsep.Read, c.ACME.CAFile); c.AccessLog.Path != "-" {
+	n.allow(privsep.Read, c.ACME.CAFile)
+	if c.AccessLog.Path != "-" {
 		n.allow(privsep.Append, c.AccessLog.Path)
 	}
 	if c.Peers.Listen.IsValid() {
@@ -94,7 +95,8 @@ func (n named) addActions(a *model.Actions) {
 		n.allow(privsep.Look, a.FastCGI.Root)
 	}
 	if f := a.Files; f != nil {
-		if n.allow(privsep.Look, f.Root); f.OuterLinks {
+		n.allow(privsep.Look, f.Root)
+		if f.OuterLinks {
 			n.allow(privsep.Leave, f.Root)
 		}
 		for _, name := range append([]string{"./.well-known", f.Fallback}, f.Index...) {
@@ -112,7 +114,8 @@ func (n named) serves(root, name string) bool {
 }
 
 func (n named) addPool(p *model.Pool) {
-	if n.allow(privsep.Read, p.SorryPage); p.TLS != nil {
+	n.allow(privsep.Read, p.SorryPage)
+	if p.TLS != nil {
 		n.allow(privsep.Read, p.TLS.CAFile)
 	}
 	for i := range p.Servers {
@@ -130,7 +133,8 @@ func (n named) addPool(p *model.Pool) {
 
 func (n named) addChecks(checks []checker.Check) {
 	for i := range checks {
-		if n.checks.Add(checks[i]); checks[i].Dialog != nil {
+		n.checks.Add(checks[i])
+		if checks[i].Dialog != nil {
 			n.allow(privsep.Read, checks[i].Dialog.PasswordFile)
 		}
 	}
@@ -140,7 +144,8 @@ func (n named) addSource(s *discoverconf.Source) {
 	client := func(c discoverconf.HTTPClient) {
 		n.allow(privsep.Read, c.CAFile, c.CertFile, c.KeyFile, c.TokenFile, c.PasswordFile)
 	}
-	if n.allow(privsep.Read, s.File); s.URL != nil {
+	n.allow(privsep.Read, s.File)
+	if s.URL != nil {
 		client(s.URL.HTTPClient)
 	}
 	if s.Consul != nil {
@@ -150,7 +155,8 @@ func (n named) addSource(s *discoverconf.Source) {
 		n.allow(privsep.Read, s.ZooKeeper.PasswordFile)
 	}
 	if s.Kubernetes != nil {
-		if client(s.Kubernetes.HTTPClient); s.Kubernetes.Server == "" {
+		client(s.Kubernetes.HTTPClient)
+		if s.Kubernetes.Server == "" {
 			n.allow(privsep.Read, kubernetes.Account+"/ca.crt", kubernetes.Account+"/token", kubernetes.Account+"/namespace")
 		}
 	}
@@ -158,7 +164,8 @@ func (n named) addSource(s *discoverconf.Source) {
 
 // ownRights returns the rights to the proxy's state and socket. --state may name a folder that has other files too.
 func (o *helperOptions) ownRights(path string) privsep.Rights {
-	store, overrides := filepath.Join(o.state, certificatesFolder), filepath.Join(o.state, stateFile)
+	store := filepath.Join(o.state, certificatesFolder)
+	overrides := filepath.Join(o.state, stateFile)
 	folders := []string{store, filepath.Join(o.state, foundFolder, "lists")}
 	switch {
 	case path != filepath.Clean(path):

@@ -62,8 +62,11 @@ func (p Places) runFolders() []string {
 	folders := []string{p.tmpFolder(), unitFolder}
 	if session := p.Getenv("XDG_RUNTIME_DIR"); p.owns(session) {
 		folders = slices.Insert(folders, 0, filepath.Join(session, "drover-proxy"))
-	} else if session = "/run/user/" + strconv.Itoa(p.UID); p.owns(session) { // as in a job of cron
-		folders = slices.Insert(folders, 0, filepath.Join(session, "drover-proxy"))
+	} else {
+		session = "/run/user/" + strconv.Itoa(p.UID)
+		if p.owns(session) { // as in a job of cron
+			folders = slices.Insert(folders, 0, filepath.Join(session, "drover-proxy"))
+		}
 	}
 	return folders
 }

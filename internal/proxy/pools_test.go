@@ -14,7 +14,8 @@ import (
 // socketBackend serves on a Unix socket, and returns its address.
 func socketBackend(t *testing.T, h http.HandlerFunc) string {
 	folder := must.Get(os.MkdirTemp("", "s")) // short, for the socket
-	l, server := must.Get(net.Listen("unix", folder+"/s")), &http.Server{Handler: h}
+	l := must.Get(net.Listen("unix", folder+"/s"))
+	server := &http.Server{Handler: h}
 	go func() { _ = server.Serve(l) }()
 	t.Cleanup(func() { server.Close(); _ = os.RemoveAll(folder) })
 	return "unix:" + folder + "/s"

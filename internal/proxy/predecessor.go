@@ -58,7 +58,8 @@ func (p *Predecessor) Refuse(err error) { p.send(reply{Error: err.Error()}) }
 
 // takeOver reports that this process serves, and waits until it is the main process.
 func (p *Predecessor) takeOver(version string) {
-	if p.send(reply{Version: version}); p != nil {
+	p.send(reply{Version: version})
+	if p != nil {
 		_ = p.in.Decode(&struct{}{})
 	}
 }

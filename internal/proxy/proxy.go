@@ -118,7 +118,9 @@ func Start(o Options) (p *Proxy, err error) {
 	p.hurry, p.cut = context.WithCancel(context.Background())
 	var memory upstream.Memory
 	if o.Predecessor != nil {
-		memory, p.control, p.sockets = o.Predecessor.memory, o.Predecessor.control, o.Predecessor.sockets
+		memory = o.Predecessor.memory
+		p.control = o.Predecessor.control
+		p.sockets = o.Predecessor.sockets
 	}
 	p.follower = p.newFollower()
 	p.pools = upstream.New(upstream.Options{Emit: p.emit, Found: p.follower.Found, Memory: memory})

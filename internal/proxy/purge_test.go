@@ -9,12 +9,15 @@ import (
 )
 
 func TestPurge(t *testing.T) {
-	a, b, listen := addressOf(backend(t, "a")), addressOf(backend(t, "b")), freePort(t)
+	a := addressOf(backend(t, "a"))
+	b := addressOf(backend(t, "b"))
+	listen := freePort(t)
 	f := start(t, site(listen+"\ncache 1h", a))
 	expect(t, "a miss", once(listen, plainGet), "a")
 	f.reload(site(listen+"\ncache 1h", b))
 	expect(t, "a hit after a reload", once(listen, plainGet), "a")
-	if _, err := f.api.Purge(t.Context(), cache.Filter{URL: "/x"}); err == nil || !strings.Contains(err.Error(), "expected a URL") {
+	_, err := f.api.Purge(t.Context(), cache.Filter{URL: "/x"})
+	if err == nil || !strings.Contains(err.Error(), "expected a URL") {
 		t.Errorf("a path without a host: got %v", err)
 	}
 	expect(t, "another site", must.Get(f.api.Purge(t.Context(), cache.Filter{Site: "other.example"})), Purged{})

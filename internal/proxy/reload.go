@@ -38,13 +38,18 @@ func (p *Proxy) Reload(cause status.Cause) error {
 	p.update(func(f *facts) {
 		f.reload = status.Reloaded{At: began, Took: time.Since(began), Rejected: f.reload.Rejected}
 		if err != nil {
-			f.reload.Rejected, f.reload.Error = f.reload.Rejected+1, err.Error()
+			f.reload.Rejected = f.reload.Rejected + 1
+			f.reload.Error = err.Error()
 		}
 	})
 	if err != nil {
-		e.State, e.Level, e.Reason, e.Message = "REFUSED", slog.LevelError, err.Error(), "The new configuration is refused, the old one stays in force"
+		e.State = "REFUSED"
+		e.Level = slog.LevelError
+		e.Reason = err.Error()
+		e.Message = "The new configuration is refused, the old one stays in force"
 	} else {
-		e.State, e.Message = "DONE", "The configuration was read: "+english.Count(len(c.Sites), "site")+", "+english.Count(len(c.Pools), "pool")
+		e.State = "DONE"
+		e.Message = "The configuration was read: " + english.Count(len(c.Sites), "site") + ", " + english.Count(len(c.Pools), "pool")
 	}
 	p.emit(e)
 	return err
@@ -132,7 +137,10 @@ func (p *Proxy) apply(c *model.Config) error {
 		}
 	}
 	p.sockets = sockets
-	p.update(func(f *facts) { f.config, f.listeners = c, shown })
+	p.update(func(f *facts) {
+		f.config = c
+		f.listeners = shown
+	})
 	return nil
 }
 
@@ -147,7 +155,8 @@ func shownAddress(l net.Listener) string {
 // bind returns the socket of each service, and a listener for each that is new or has changed. After an error, all is as
 // it was.
 func (p *Proxy) bind(services []service) (map[string]*socket, map[string]net.Listener, error) {
-	sockets, listeners := map[string]*socket{}, map[string]net.Listener{}
+	sockets := map[string]*socket{}
+	listeners := map[string]net.Listener{}
 	leaving := maps.Clone(p.sockets)
 	for _, s := range services {
 		delete(leaving, s.address)
@@ -162,7 +171,8 @@ func (p *Proxy) bind(services []service) (map[string]*socket, map[string]net.Lis
 				return err
 			}
 		}
-		if sockets[s.address] = socket; socket.settings != s.settings {
+		sockets[s.address] = socket
+		if socket.settings != s.settings {
 			if listeners[s.address], err = net.FileListener(socket.file); err != nil {
 				delete(listeners, s.address)
 			}

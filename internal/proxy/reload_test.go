@@ -24,7 +24,9 @@ func TestNoGetFailsWhileServerIsKilled(t *testing.T) {
 }
 
 func TestNothingIsLostThroughReloadsAndAnUpgrade(t *testing.T) {
-	a, b, listen := addressOf(backend(t, "a")), addressOf(backend(t, "b")), freePort(t)
+	a := addressOf(backend(t, "a"))
+	b := addressOf(backend(t, "b"))
+	listen := freePort(t)
 	f := start(t, site(listen, a))
 	tunnel := must.Get(dial(f.address))
 	defer tunnel.Close()
@@ -69,7 +71,10 @@ func TestFailedUpgradeLeavesOldProcessServing(t *testing.T) {
 }
 
 func TestRefusedReloadChangesNothing(t *testing.T) {
-	a, b, listen, second := addressOf(backend(t, "a")), addressOf(backend(t, "b")), freePort(t), freePort(t)
+	a := addressOf(backend(t, "a"))
+	b := addressOf(backend(t, "b"))
+	listen := freePort(t)
+	second := freePort(t)
 	f := start(t, site(listen, a))
 	for _, row := range []struct{ name, blocks, want string }{
 		{"an unknown keyword", site(listen+"\npoool x", b), "poool"},

@@ -27,7 +27,8 @@ func Separate[S any](o *Options, helper privsep.Helper[HelperSettings[S]], sourc
 	}
 	privsep.UseFilesOf(h)
 	checker.UseHelper(h)
-	o.helper, o.user = h, user
+	o.helper = h
+	o.user = user
 	o.Load = func() (*model.Config, error) {
 		l, err := loadConfig.Call(context.Background(), h, privsep.None{})
 		for _, warning := range l.Warnings {
@@ -95,7 +96,8 @@ func CheckWithoutRoot(file string, c *model.Config) (notes []syntax.Finding) {
 // writable returns the file or folder through which this process can replace a file, or "".
 func writable(file string) string {
 	for path := file; filepath.IsAbs(path) && path != "/"; path = filepath.Dir(path) {
-		if info, err := os.Stat(path); err == nil && info.Mode()&os.ModeSticky == 0 && unix.Access(path, unix.W_OK) == nil {
+		info, err := os.Stat(path)
+		if err == nil && info.Mode()&os.ModeSticky == 0 && unix.Access(path, unix.W_OK) == nil {
 			return path
 		}
 	}

@@ -50,11 +50,14 @@ func (f *fixture) spawn(program string, args ...string) *exec.Cmd {
 	log := must.Get(os.Create(f.folder + "/stderr"))
 	defer log.Close()
 	cmd := exec.Command(program, args...)
-	cmd.Stderr, cmd.Env, cmd.SysProcAttr = log, append(os.Environ(), "DROVER_RUN="+f.folder), &syscall.SysProcAttr{Setpgid: true}
+	cmd.Stderr = log
+	cmd.Env = append(os.Environ(), "DROVER_RUN="+f.folder)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	must.Get(0, cmd.Start())
 	f.t.Cleanup(func() {
 		_ = unix.Kill(-cmd.Process.Pid, unix.SIGKILL)
-		if _ = cmd.Wait(); f.t.Failed() {
+		_ = cmd.Wait()
+		if f.t.Failed() {
 			f.t.Log(f.shell("cat stderr"))
 		}
 	})
@@ -141,7 +144,8 @@ func TestRootsFilesWorkWithoutRoot(t *testing.T) {
 }
 
 func TestUpgradeWithoutRoot(t *testing.T) {
-	f, listen := rootOnly(t), freePort(t)
+	f := rootOnly(t)
+	listen := freePort(t)
 	blocks := site(listen, addressOf(backend(t, "a")))
 	f.write(blocks + "api_user nobody read\n")
 	cmd := f.spawn(os.Args[0], "separate", f.folder)
@@ -167,8 +171,11 @@ func TestUpgradeWithoutRoot(t *testing.T) {
 // TestSlowReleasedProxyDropsRoot upgrades to a program that only root can run, and back.
 func TestSlowReleasedProxyDropsRoot(t *testing.T) {
 	tier.Slow(t)
-	f, old := rootOnly(t), release.Program(t, release.V030)
-	listen, secure, disabled := freePort(t), freePort(t), addressOf(backend(t, "disabled"))
+	f := rootOnly(t)
+	old := release.Program(t, release.V030)
+	listen := freePort(t)
+	secure := freePort(t)
+	disabled := addressOf(backend(t, "disabled"))
 	must.Get(0, binary.Install(filepath.Join(f.folder, "built")))
 	f.shell("install -m 700 built new; ln -s " + old + " drover")
 	writeCertificate(t, f.folder+"/key", "one.example")

@@ -123,7 +123,9 @@ func explainBind(err error) error {
 // serve makes a service accept the socket's connections, in place of the previous one.
 func (s *socket) serve(l net.Listener, next service) {
 	s.stop()
-	s.settings, s.listener, s.retire = next.settings, l, next.serve(l)
+	s.settings = next.settings
+	s.listener = l
+	s.retire = next.serve(l)
 }
 
 func (s *socket) stop() {
@@ -133,7 +135,9 @@ func (s *socket) stop() {
 	if s.retire != nil {
 		s.retire()
 	}
-	s.settings, s.listener, s.retire = nil, nil, nil
+	s.settings = nil
+	s.listener = nil
+	s.retire = nil
 }
 
 func (s *socket) close() {

@@ -65,7 +65,8 @@ func (p *Proxy) currentFacts() facts {
 
 // Status returns the proxy's status.
 func (p *Proxy) Status() *Status {
-	f, now := p.currentFacts(), time.Now()
+	f := p.currentFacts()
+	now := time.Now()
 	s := &Status{
 		Name: p.options.Name, PID: os.Getpid(), Version: p.options.Version, At: now, Started: p.started, Config: p.options.File,
 		Reload: f.reload, Listeners: markAbsent(f.listeners), Connections: ConnectionStatus(p.clients.Status(now)), Sites: len(f.config.Sites),

@@ -24,7 +24,9 @@ type reaping struct {
 
 func (s *successors) start(command []string, files []*os.File) (pid int, err error) {
 	cmd := exec.Command(command[0], command[1:]...)
-	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = os.Stdout, os.Stderr, files
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
+	cmd.ExtraFiles = files
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "WATCHDOG_PID=") })
 	cmd.Env = append(cmd.Env, upgradeVariable+"=1")
 	if err := cmd.Start(); err != nil {

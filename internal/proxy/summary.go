@@ -35,7 +35,8 @@ type Summary struct {
 func (p *Proxy) getSummary(context.Context, control.None) (Summary, error) {
 	s := p.Status()
 	summary := Summary{Config: s.Config, Problems: s.Verdict.Problems}
-	summary.Name, summary.Recent = s.Name, s.Recent
+	summary.Name = s.Name
+	summary.Recent = s.Recent
 	summary.Sites, summary.MoreSites = p.meter.Sites(s.At, traffic.Query{}, status.MaxProxySites)
 	return summary, nil
 }
@@ -52,7 +53,8 @@ func (c *Client) Summary(ctx context.Context) *Summary {
 		values["machine"], _ = os.Hostname() // it only labels the advice
 		code := problem.ProxyUnreachable
 		if errors.Is(err, os.ErrPermission) {
-			code, values["user"] = problem.ProxyClosed, userName()
+			code = problem.ProxyClosed
+			values["user"] = userName()
 		}
 		s = &Summary{Error: err.Error(), Problems: []status.Problem{problem.Describe(code, time.Time{}, values)}}
 		s.Sites = []status.SiteRates{}

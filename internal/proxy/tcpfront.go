@@ -53,7 +53,8 @@ func (p *Proxy) siteService(c *model.Config, address string, sites []*model.Site
 	s.settings = settings
 	s.serve = func(listener net.Listener) func() {
 		f := &tcpFront{tcpSettings: settings, proxy: p, address: address, tls: p.certs.TLSWithoutHTTP(address)}
-		clients, retireWeb := p.newClientListener(listener, c, first), func() {}
+		clients := p.newClientListener(listener, c, first)
+		retireWeb := func() {}
 		if web >= 0 {
 			f.web = &webQueue{Listener: listener, conns: make(chan net.Conn)}
 			retireWeb = p.serveWeb(c, listenerOf(sites[web], address), f.web)
@@ -95,7 +96,8 @@ func (f *tcpFront) accept(clients net.Listener) {
 		f.sorting.Add(1)
 		go func() {
 			client, ok := f.sort(conn)
-			if f.sorting.Done(); ok {
+			f.sorting.Done()
+			if ok {
 				clientOf(conn).slot.Begin() // like a WebSocket, it is never evicted
 				f.proxy.handler.ServeTCP(client)
 			}

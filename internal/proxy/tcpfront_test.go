@@ -102,7 +102,8 @@ func (f *fixture) awaitOpen(n int) {
 
 func TestTCP(t *testing.T) {
 	pem := pemFile(t, "a.example")
-	a, dead := serveTCP(t, greeter("a")), realServer(freePort(t))
+	a := serveTCP(t, greeter("a"))
+	dead := realServer(freePort(t))
 	const header = "PROXY TCP4 192.0.2.7 192.0.2.1 7 1\r\n"
 	for name, c := range map[string]struct{ pool, site, send, want, logged string }{
 		"a half-close":           {a, "pool p", "ping", "a\npingbye", `200,"bytes_in":4,"bytes_out":9`},
@@ -132,7 +133,8 @@ func TestTCP(t *testing.T) {
 				must.Eventually(t, "the connection is counted", func() bool { return must.Get(f.getSites(t.Context(), traffic.Query{})).Requests == 1 })
 			}
 			f.stop()
-			if got := string(must.Get(os.ReadFile(log))); (got == "") != (c.logged == "") || got != "" && !strings.Contains(got, `"status":`+c.logged) {
+			got := string(must.Get(os.ReadFile(log)))
+			if (got == "") != (c.logged == "") || got != "" && !strings.Contains(got, `"status":`+c.logged) {
 				t.Errorf("the log has %q, want the status %s", got, c.logged)
 			}
 		})
@@ -153,7 +155,8 @@ func TestTCPByName(t *testing.T) {
 		"X.Pass.example": "server.example a\npingbye", "no.pass.example": "", "end.example": "end.example b\npingbye",
 		"other.example": "server.example rest\npingbye", "": "server.example rest\npingbye",
 	} {
-		c, got := askFor(name, f.dial().Conn), ""
+		c := askFor(name, f.dial().Conn)
+		got := ""
 		if c.Handshake() == nil {
 			got = c.ConnectionState().PeerCertificates[0].DNSNames[0] + " " + talk(c, "ping")
 		}
@@ -169,7 +172,8 @@ func TestTCPByName(t *testing.T) {
 }
 
 func TestTCPSilence(t *testing.T) {
-	listen, pool := "listen "+freePort(t), block("pool p", serveTCP(t, greeter("a")))
+	listen := "listen " + freePort(t)
+	pool := block("pool p", serveTCP(t, greeter("a")))
 	f := start(t, block("proxy", "header_timeout 1h")+pool+tcpSite("db *", listen+";pool p"))
 	expect(t, "the only site awaits nothing", f.dial().line(), "a\n")
 	f.reload(block("proxy", "header_timeout 20ms") + pool + tcpSite("*", listen+";pool p;tunnel_timeout 200ms") + tcpSite("a.example", listen))

@@ -32,7 +32,8 @@ func (f *fixture) visit(n int, target string) {
 func TestTrafficIsRecorded(t *testing.T) {
 	broken := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(500) }))
 	defer broken.Close()
-	metrics, log := freePort(t), filepath.Join(t.TempDir(), "access.log")
+	metrics := freePort(t)
+	log := filepath.Join(t.TempDir(), "access.log")
 	f := start(t, site(freePort(t), addressOf(broken))+"proxy {\nmetrics "+metrics+"\naccess_log "+log+"\n}\n")
 	f.visit(10, "/cart?secret=1")
 	must.Eventually(t, "the site fails", func() bool { return f.codes() == "critical proxy_site_failing" })
@@ -73,7 +74,8 @@ func TestMetricsSurviveAnUpgrade(t *testing.T) {
 }
 
 func TestExpiryIsAMetric(t *testing.T) {
-	metrics, file := freePort(t), filepath.Join(t.TempDir(), "a.pem")
+	metrics := freePort(t)
+	file := filepath.Join(t.TempDir(), "a.pem")
 	writeCertificate(t, file, "a.example")
 	start(t, site(freePort(t), addressOf(backend(t, "a")))+"site a.example {\nlisten "+freePort(t)+" tls\ncertificate "+file+"\npool web\n}\n"+
 		"proxy {\nmetrics "+metrics+"\n}\n")
@@ -86,7 +88,8 @@ func TestExpiryIsAMetric(t *testing.T) {
 func TestReloadReaders(t *testing.T) {
 	blocks := site(freePort(t), addressOf(backend(t, "a")))
 	f := start(t, blocks)
-	file, clients := filepath.Join(f.folder, "conf"), []*Client{NewClient("dead", f.folder+"/none"), f.api}
+	file := filepath.Join(f.folder, "conf")
+	clients := []*Client{NewClient("dead", f.folder+"/none"), f.api}
 	f.write(blocks + "nonsense\n")
 	expect(t, "another file", ReloadReaders(t.Context(), clients, os.Args[0]), nil)
 	expect(t, "refused", ReloadReaders(t.Context(), clients, file) != nil, true)

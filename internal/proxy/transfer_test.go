@@ -73,7 +73,8 @@ func (r *countedReader) Read(p []byte) (int, error) {
 
 // The sizes take the three ways: a plain read, one sendfile, and many.
 func TestFilesAndRanges(t *testing.T) {
-	folder, listen := t.TempDir(), freePort(t)
+	folder := t.TempDir()
+	listen := freePort(t)
 	start(t, "site * {\nlisten "+listen+"\nfiles "+folder+"\n}\n")
 	c := must.Get(dial(listen))
 	defer c.Close()
@@ -101,7 +102,8 @@ func TestFilesAndRanges(t *testing.T) {
 
 // Go's client sends two window updates for each 4 KiB that it reads.
 func TestSmallReadsAreNoFlood(t *testing.T) {
-	folder, listen := t.TempDir(), freePort(t)
+	folder := t.TempDir()
+	listen := freePort(t)
 	must.NoError(t, os.WriteFile(filepath.Join(folder, "a"), make([]byte, 30<<20), 0o600))
 	start(t, "site * {\nlisten "+listen+"\nfiles "+folder+"\n}\n")
 	transport := &http.Transport{Protocols: new(http.Protocols)}
@@ -128,7 +130,8 @@ func TestStalledUploadHoldsUpNoOther(t *testing.T) {
 	f := start(t, site(freePort(t), addressOf(server)))
 	transport := &http.Transport{Protocols: new(http.Protocols)}
 	transport.Protocols.SetUnencryptedHTTP2(true)
-	client, stalled := &http.Client{Transport: transport, Timeout: 30 * time.Second}, new(countedReader)
+	client := &http.Client{Transport: transport, Timeout: 30 * time.Second}
+	stalled := new(countedReader)
 	go func() {
 		_, _ = transport.RoundTrip(must.Get(http.NewRequestWithContext(t.Context(), "POST", "http://"+f.address+"/busy", stalled))) // has no timeout
 	}()
@@ -182,15 +185,18 @@ func dialFromAfar(t *testing.T, address string) *conn {
 func TestSlowTransfersDelayNoPage(t *testing.T) {
 	tier.Slow(t)
 	const clients, limit = 1000, 256 << 10 // kB
-	file, half := strings.Repeat("0123456789", 60_000), strings.Repeat("x", 150_000)
+	file := strings.Repeat("0123456789", 60_000)
+	half := strings.Repeat("x", 150_000)
 	var served atomic.Int64
 	f := start(t, site(freePort(t)+"\nbuffer_requests\ntimeout 10m", twoWorkers(t, file, &served)))
 	pid := f.upgrade() // so that it has a process to itself
 	<-f.ended
 	var uploads, downloads []*conn
 	for i := range int64(clients) {
-		up, down := dialFromAfar(t, f.address), dialFromAfar(t, f.address)
-		uploads, downloads = append(uploads, up), append(downloads, down)
+		up := dialFromAfar(t, f.address)
+		down := dialFromAfar(t, f.address)
+		uploads = append(uploads, up)
+		downloads = append(downloads, down)
 		fmt.Fprintf(up, "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: %d\r\n\r\n%s", 2*len(half), half)
 		fmt.Fprint(down, "GET /file HTTP/1.1\r\nHost: x\r\n\r\n")
 		if i%100 == 99 {
@@ -205,7 +211,8 @@ func TestSlowTransfersDelayNoPage(t *testing.T) {
 	_, line, _ := strings.Cut(string(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)))), "VmHWM:")
 	var peak int
 	must.Get(fmt.Sscan(line, &peak))
-	if t.Logf("%d kB at most", peak); peak > limit {
+	t.Logf("%d kB at most", peak)
+	if peak > limit {
 		t.Errorf("that is above %d kB", limit)
 	}
 }

@@ -27,7 +27,8 @@ func listenUnix(path string) (net.Listener, error) {
 	address := &net.UnixAddr{Net: "unix", Name: path}
 	l, err := net.ListenUnix("unix", address)
 	if errors.Is(err, unix.EADDRINUSE) && isStale(path) {
-		if err = os.Remove(path); err == nil {
+		err = os.Remove(path)
+		if err == nil {
 			l, err = net.ListenUnix("unix", address)
 		}
 	}

@@ -27,7 +27,8 @@ func exists(path string) bool {
 }
 
 func TestUnixClients(t *testing.T) {
-	server, folder := addressOf(backend(t, "w")), t.TempDir()
+	server := addressOf(backend(t, "w"))
+	folder := t.TempDir()
 	large := strings.Repeat("x", 100<<10)
 	must.NoError(t, os.WriteFile(folder+"/client", []byte(large), 0o600))
 	const get = "GET /client HTTP/1.1\r\nHost: example.com\r\nX-Forwarded-For: 192.0.2.9\r\n\r\n"

@@ -60,11 +60,15 @@ func (p *Proxy) Upgrade(cause status.Cause) (Successor, error) {
 	next, err := p.handOver()
 	if err != nil {
 		p.update(func(f *facts) { f.upgrade = failure{time.Now(), err.Error()} })
-		e.State, e.Level, e.Reason, e.Message = "FAILED", slog.LevelError, err.Error(), "The upgrade has failed, the old program goes on"
+		e.State = "FAILED"
+		e.Level = slog.LevelError
+		e.Reason = err.Error()
+		e.Message = "The upgrade has failed, the old program goes on"
 		p.emit(e)
 		return next, err
 	}
-	e.State, e.Message = "DONE", fmt.Sprintf("Process %d has taken over; this one finishes its requests", next.PID)
+	e.State = "DONE"
+	e.Message = fmt.Sprintf("Process %d has taken over; this one finishes its requests", next.PID)
 	p.emit(e)
 	p.ended = true
 	close(p.replaced)
@@ -81,10 +85,13 @@ func (p *Proxy) handOver() (Successor, error) {
 	if err != nil {
 		return Successor{}, err
 	}
-	ours, theirs := os.NewFile(uintptr(pair[0]), "successor"), os.NewFile(uintptr(pair[1]), "predecessor")
-	o, files := offer{Memory: p.pools.Memory()}, []*os.File{theirs, p.control.file}
+	ours := os.NewFile(uintptr(pair[0]), "successor")
+	theirs := os.NewFile(uintptr(pair[1]), "predecessor")
+	o := offer{Memory: p.pools.Memory()}
+	files := []*os.File{theirs, p.control.file}
 	for address, s := range p.sockets {
-		o.Addresses, files = append(o.Addresses, address), append(files, s.file)
+		o.Addresses = append(o.Addresses, address)
+		files = append(files, s.file)
 	}
 	pid, err := p.startSuccessor(files)
 	theirs.Close()
@@ -93,9 +100,11 @@ func (p *Proxy) handOver() (Successor, error) {
 		return Successor{}, fmt.Errorf("start the new program: %w", err)
 	}
 	var r reply
-	out, in := json.NewEncoder(ours), json.NewDecoder(ours)
+	out := json.NewEncoder(ours)
+	in := json.NewDecoder(ours)
 	_ = ours.SetDeadline(time.Now().Add(upgradeTimeout))
-	if err = out.Encode(o); err == nil {
+	err = out.Encode(o)
+	if err == nil {
 		err = in.Decode(&r)
 	}
 	if err != nil || r.Error != "" {
@@ -122,7 +131,8 @@ func (p *Proxy) abort(pid int, r reply, err error) error {
 	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) { // it is ending, and its status says why
 		end.Grace = time.Second
 	}
-	program, state := p.options.Command[0], p.reapSuccessor(end)
+	program := p.options.Command[0]
+	state := p.reapSuccessor(end)
 	switch {
 	case r.Error != "":
 		return errors.New(r.Error)

@@ -36,7 +36,8 @@ func judge(s *Status, f *facts) {
 		return
 	}
 	worst := &s.problems[0]
-	if s.Verdict.Level = worst.Level; worst.Level != status.Notice {
+	s.Verdict.Level = worst.Level
+	if worst.Level != status.Notice {
 		s.Verdict.Sentence = strings.TrimSuffix(worst.What+": "+worst.Why, ": ") + "; " + worst.Advice + "."
 	}
 }
@@ -93,7 +94,8 @@ func judgePools(s *Status, _ *facts) {
 		s.add(problem.ProxyNameUnresolved, n.Since, status.Values{"name": n.Name, "reason": n.Error, "addresses": strconv.Itoa(n.Addresses)})
 	}
 	for i := range s.Pools {
-		pool, answering := &s.Pools[i], false
+		pool := &s.Pools[i]
+		answering := false
 		for j := range pool.Servers {
 			server := &pool.Servers[j]
 			judgeServer(s, pool.Name, server)
@@ -122,12 +124,14 @@ func judgeServer(s *Status, pool string, server *upstream.ServerStatus) {
 	switch o := server.Override; {
 	case o != nil && o.Disabled: // it is expected to be down
 	case server.LeftOut != nil:
-		values["reason"], values["reason"+problem.InChinese] = server.Reason, fmt.Sprintf("连续 %d 个请求失败", server.LeftOut.Failures)
+		values["reason"] = server.Reason
+		values["reason"+problem.InChinese] = fmt.Sprintf("连续 %d 个请求失败", server.LeftOut.Failures)
 		s.add(problem.ProxyServerLeftOut, server.Since, values)
 		return
 	case !server.Alive && server.Discovered && !server.Refusing && !slices.ContainsFunc(server.Checks, hasFailed): // it is new
 	case !server.Alive:
-		if values["reason"] = server.Reason; server.Refusing && !slices.ContainsFunc(server.Checks, func(c status.CheckStatus) bool { return !c.Up }) {
+		values["reason"] = server.Reason
+		if server.Refusing && !slices.ContainsFunc(server.Checks, func(c status.CheckStatus) bool { return !c.Up }) {
 			values["reason"+problem.InChinese] = "无法建立连接"
 		}
 		s.add(problem.ProxyServerDown, server.Since, values)
@@ -138,7 +142,8 @@ func judgeServer(s *Status, pool string, server *upstream.ServerStatus) {
 		return
 	}
 	if o := server.Override; o != nil {
-		values["override"], values["by"] = o.Text(), o.By
+		values["override"] = o.Text()
+		values["by"] = o.By
 		s.add(problem.ProxyOverride, o.At, values)
 	}
 }

@@ -29,7 +29,8 @@ func (s *site) call(who account, name string, in any, headers ...string) (status
 	}
 	defer response.Body.Close()
 	media, _, _ := strings.Cut(response.Header.Get("Content-Type"), ";")
-	status, body = response.StatusCode, s.readAnswer(response.Body, media)
+	status = response.StatusCode
+	body = s.readAnswer(response.Body, media)
 	var e control.Error
 	switch invalid := s.validate(o, status, media, body); {
 	case invalid != nil:
@@ -45,7 +46,8 @@ func (s *site) call(who account, name string, in any, headers ...string) (status
 func (s *site) newRequest(o *operation, in any) *http.Request {
 	var body bytes.Buffer
 	query := url.Values{}
-	if fields, _ := in.(object); o.RequestBody == nil {
+	fields, _ := in.(object)
+	if o.RequestBody == nil {
 		for name, value := range fields {
 			list, ok := value.([]any)
 			if !ok {

@@ -39,7 +39,8 @@ func TestGeneratedClient(t *testing.T) {
 	lines := bufio.NewScanner(out)
 	expect := func(want string) {
 		t.Helper()
-		if lines.Scan(); lines.Text() != want {
+		lines.Scan()
+		if lines.Text() != want {
 			t.Errorf("the client says %q, want %q", lines.Text(), want)
 		}
 	}

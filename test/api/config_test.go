@@ -17,7 +17,8 @@ import (
 // TestConfiguration: an administrator who is not root edits the file.
 func TestConfiguration(t *testing.T) {
 	t.Parallel()
-	s, admin := newSite(t), accounts["administer"]
+	s := newSite(t)
+	admin := accounts["administer"]
 	shown := get[configfile.ConfigText](s, admin, "getConfigText", nil)
 	edited := func(line string) string { return strings.Replace(shown.Text, "lb_algo rr", line, 1) }
 	apply := func(want int, line string, version, seconds int) {
@@ -30,7 +31,8 @@ func TestConfiguration(t *testing.T) {
 	if checked.Refusal == nil || !strings.Contains(fmt.Sprint(checked.Findings), ":26: lb_alg: unknown keyword") {
 		t.Errorf("a typo: %+v", checked)
 	}
-	if p := get[plan.Plan](s, admin, "planConfig", object{"text": edited("lb_algo wlc")}); len(p.Changes) != 1 || len(p.Others) != 0 {
+	p := get[plan.Plan](s, admin, "planConfig", object{"text": edited("lb_algo wlc")})
+	if len(p.Changes) != 1 || len(p.Others) != 0 {
 		t.Errorf("the plan: %+v", p)
 	}
 	apply(422, "lb_alg wlc", 1, 0)
@@ -69,7 +71,8 @@ func (s *site) runs(scheduler, audited string) {
 	s.t.Helper()
 	system.Eventually(s.t, system.Limit, func() string {
 		file, _ := os.ReadFile(s.file)
-		table, changes := s.Run("director", "ipvsadm -Sn"), s.Run("director", "drover changes")
+		table := s.Run("director", "ipvsadm -Sn")
+		changes := s.Run("director", "drover changes")
 		if string(file) == strings.Replace(siteConfig, "lb_algo rr", "lb_algo "+scheduler, 1) &&
 			strings.Contains(table, "-s "+scheduler) && strings.Contains(changes, audited) {
 			return ""

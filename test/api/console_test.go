@@ -80,7 +80,8 @@ func TestConsole(t *testing.T) {
 	const password = "correct horse battery"
 	c := system.NewCluster(t, lab.Config{Console: true, Directors: 2, Family: lab.V4})
 	consoles := c.Consoles(t.Context())
-	admin, other := newBrowser(t, consoles[0]), newBrowser(t, consoles[1])
+	admin := newBrowser(t, consoles[0])
+	other := newBrowser(t, consoles[1])
 	admin.gets("200 OK", "POST /console/setup", "token", consoles[0].Token, "user", "admin", "password", password)
 	other.gets("200 OK", "POST /console/setup", "token", consoles[1].Token, "user", "admin", "password", password)
 	other.awaits(`"name":"rs3"`, "GET /v1/machines")
@@ -89,7 +90,8 @@ func TestConsole(t *testing.T) {
 	admin.gets("event: update", "GET /v1/stream?limit=2")
 	admin.gets("\ndrover_console_login_failures_total 0\n", "GET /metrics")
 
-	user, refusal := newBrowser(t, consoles[0]), "401 Unauthorized"
+	user := newBrowser(t, consoles[0])
+	refusal := "401 Unauthorized"
 	for role := range control.Administrator {
 		if role > 0 {
 			admin.gets("200 OK", "POST /console/users", "name", role, "role", role, "password", password)

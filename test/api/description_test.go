@@ -120,7 +120,8 @@ func (o *operation) request() *schema {
 		if p.Name == "wait" { // it would hold the test up for 30 s
 			continue
 		}
-		if s.Properties[p.Name] = p.Schema; p.Required {
+		s.Properties[p.Name] = p.Schema
+		if p.Required {
 			s.Required = append(s.Required, p.Name)
 		}
 	}

@@ -56,7 +56,8 @@ func (s *site) callWatched(o *operation, in any, saved object) (status int) {
 	}
 	for range 10 {
 		before := state()
-		if status, _ = s.call(root, o.Name, in); status == 200 || state() == before {
+		status, _ = s.call(root, o.Name, in)
+		if status == 200 || state() == before {
 			return status
 		}
 		get[any](s, root, "restoreDataPath", saved)

@@ -32,7 +32,8 @@ func TestSlowRollingUpgrade(t *testing.T) {
 	const password = "correct horse battery"
 	c := system.NewCluster(t, lab.Config{Console: true, Directors: 2, Family: lab.V4, Program: release.Program(t, release.V020)})
 	consoles := c.Consoles(t.Context())
-	admin, old := newBrowser(t, consoles[0]), newBrowser(t, consoles[1])
+	admin := newBrowser(t, consoles[0])
+	old := newBrowser(t, consoles[1])
 	admin.gets("200 OK", "POST /console/setup", "token", consoles[0].Token, "user", "admin", "password", password)
 	old.gets("200 OK", "POST /console/setup", "token", consoles[1].Token, "user", "admin", "password", password)
 	admin.gets("200 OK", "POST /console/users", "name", "clerk", "role", "read", "password", password)

@@ -57,7 +57,8 @@ func TestSchedule(t *testing.T) {
 
 func TestAgentRetries(t *testing.T) {
 	t.Parallel()
-	s, metrics := newSite(t), "127.0.0.1:9101"
+	s := newSite(t)
+	metrics := "127.0.0.1:9101"
 	s.lines = "takeover 1s\nfolder " + s.path("late") + "\n}\nagent {\nmetrics_address " + metrics
 	stop := s.agent()
 	s.waitForStatus("the agent reports the missing folder", func(st backup.PartState) bool { return st.Problems["backup"] != "" })
@@ -73,8 +74,10 @@ func TestReplicaTakesBackup(t *testing.T) {
 	primary := newShop(t)
 	replica := primary.replica()
 	const lines = "verify never\nincremental never\nserver_name "
-	primary.lines, replica.lines = lines+"a", lines+"b"
-	stopPrimary, stopReplica := primary.agent(), replica.agent()
+	primary.lines = lines + "a"
+	replica.lines = lines + "b"
+	stopPrimary := primary.agent()
+	stopReplica := replica.agent()
 	replica.waitForStatus("there is a backup", func(st backup.PartState) bool { return st.Last != nil && len(st.Servers) == 2 })
 	says(t, primary.drover("status"), "on b (fresh replica)")
 	same(t, "who took it", "b", primary.list()[0].Server)
@@ -84,7 +87,8 @@ func TestReplicaTakesBackup(t *testing.T) {
 	// The replica's backup goes on with the primary's logs.
 	replica.sql("STOP REPLICA")
 	primary.order("the replica never saw this")
-	want, then := primary.dump(), mark()
+	want := primary.dump()
+	then := mark()
 	primary.sql("DROP TABLE shop.orders")
 	primary.drover("restore", "--table=shop.orders", "--to", then)
 	same(t, "shop", want, primary.dump())

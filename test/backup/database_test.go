@@ -30,7 +30,8 @@ var onlyMySQL string
 func (s *site) replica(options ...string) *site {
 	s.replicas++
 	r := newSite(s.t).startDatabase(1+s.replicas, options...)
-	r.repository, r.www = s.repository, s.www
+	r.repository = s.repository
+	r.www = s.www
 	must.NoError(s.t, r.db.Follow(s.t.Context(), s.db))
 	r.catchUp(s)
 	return r
@@ -118,7 +119,9 @@ func TestPointInTime(t *testing.T) {
 	s.run("incremental")
 	s.sql("CREATE USER clerk; GRANT SELECT ON shop.* TO clerk; FLUSH PRIVILEGES; FLUSH BINARY LOGS")
 	s.order("the last second")
-	first, firstTime, gtids := s.dump(), mark(), s.sql(either("SELECT 1", "SELECT @@gtid_executed"))
+	first := s.dump()
+	firstTime := mark()
+	gtids := s.sql(either("SELECT 1", "SELECT @@gtid_executed"))
 	s.sql("DROP TABLE shop.orders")
 	says(t, s.drover("restore", "--table=shop.orders", "--folder", s.www, "--to", firstTime), "files have no log")
 	same(t, "before the DROP", first, s.dump())
@@ -140,7 +143,8 @@ func TestPointInTime(t *testing.T) {
 	fresh := s.run("incremental")
 	says(t, fresh.WhyFull, "data directory was replaced")
 	s.order("on the new timeline")
-	third, thirdTime := s.dump(), mark()
+	third := s.dump()
+	thirdTime := mark()
 	s.drover("restore", "--database=shop", "--to", secondTime)
 	same(t, "the old timeline", second, s.dump())
 	piece := s.sh("cd repo; ls binlog/" + fresh.Database.Position.Log + "/000000000000-*")
@@ -186,7 +190,8 @@ func TestSlowProofUnderLoad(t *testing.T) {
 	stop()
 	rows := int64(510)
 	for _, v := range ask[[]backup.Verified](s, "verify", "all") {
-		if notes := fmt.Sprint(v.Notes); v.Rows <= rows || strings.Contains(notes, "orders") || strings.Contains(notes, "customers") {
+		notes := fmt.Sprint(v.Notes)
+		if v.Rows <= rows || strings.Contains(notes, "orders") || strings.Contains(notes, "customers") {
 			t.Errorf("want more than %d rows compared, with all of orders and customers: %+v", rows, v)
 		}
 	}
@@ -213,7 +218,8 @@ func TestThrowAwayServer(t *testing.T) {
 	server := s.processes(either("--skip-slave-start", "--skip-replica-start"))
 	same(t, "throw-away servers", 1, len(server))
 	same(t, "its addresses", "", s.sh("cat "+server[0]+"/net/fib_trie"))
-	_, _ = cmd.Process.Kill(), cmd.Wait()
+	_ = cmd.Process.Kill()
+	_ = cmd.Wait()
 	must.Eventually(t, "it has ended", func() bool { return s.processes("") == nil })
 }
 
@@ -234,7 +240,8 @@ func TestKillInSwitch(t *testing.T) {
 		must.Eventually(t, "the rename waits", func() bool { return strings.Contains(s.sql("SHOW PROCESSLIST"), "lock\tRENAME") })
 		if victim == "server" {
 			s.db.Kill()
-			_, _ = cmd.Wait(), reader.Rollback()
+			_ = cmd.Wait()
+			_ = reader.Rollback()
 			must.NoError(t, s.db.Restart(t.Context()))
 			s.run("incremental") // cleans up
 			same(t, "shop", now, s.dump())
@@ -242,7 +249,8 @@ func TestKillInSwitch(t *testing.T) {
 			then = now
 			continue
 		}
-		_, _ = cmd.Process.Kill(), cmd.Wait()
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
 		if onMySQL { // the rename goes on waiting
 			must.NoError(t, reader.Rollback())
 		}
@@ -274,7 +282,8 @@ func TestSlowDeadMachine(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.encrypt()
-	s.lines, s.dbLines = s.lines+"takeover 1s", "binlog_every 100ms"
+	s.lines = s.lines + "takeover 1s"
+	s.dbLines = "binlog_every 100ms"
 	stop := s.agent()
 	s.waitForStatus("the agent has checked a backup", func(st backup.PartState) bool {
 		return st.Last != nil && st.Running == "" && !s.list()[0].Check.Hashed.IsZero()
@@ -282,7 +291,8 @@ func TestSlowDeadMachine(t *testing.T) {
 	s.sh("echo two > srv/www/index.php")
 	same(t, "an incremental backup without the key", "", s.run("incremental").WhyFull)
 	s.order("only in the open log")
-	want, now := s.dump(), time.Now()
+	want := s.dump()
+	now := time.Now()
 	s.waitForStatus("the agent has copied the log", func(st backup.PartState) bool { return st.Until.After(now) })
 	says(t, stop(syscall.SIGKILL), "no server has the key")
 	s.keep("then")

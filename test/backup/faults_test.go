@@ -26,7 +26,8 @@ var (
 func TestFaults(t *testing.T) {
 	t.Parallel()
 	for seed := *firstSeed; seed < *firstSeed+*runs; seed++ {
-		fault, job := faults[seed%len(faults)], []string{"restore", "run", "verify"}[seed%3]
+		fault := faults[seed%len(faults)]
+		job := []string{"restore", "run", "verify"}[seed%3]
 		t.Run(fmt.Sprint(seed, " ", fault.name, " in ", job), func(t *testing.T) {
 			t.Parallel()
 			r := newTrial(t, seed, job)
@@ -103,7 +104,8 @@ func (r *trial) during(hit func(drover *os.Process, ended <-chan struct{})) stri
 		r.t.Fatal("the job hangs")
 	}
 	output := stdout.String() + stderr.String()
-	if r.t.Logf("job: %v: %s", cmd.ProcessState, strings.Join(strings.Fields(output), " ")); cmd.ProcessState.ExitCode() > 1 {
+	r.t.Logf("job: %v: %s", cmd.ProcessState, strings.Join(strings.Fields(output), " "))
+	if cmd.ProcessState.ExitCode() > 1 {
 		r.t.Fatal("want exit status 0 or 1")
 	}
 	return output

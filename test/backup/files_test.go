@@ -18,7 +18,8 @@ func TestKinds(t *testing.T) {
 	}{{"full", -1}, {"incremental", 0}, {"incremental", 1}, {"differential", 0}, {"incremental", 3}} {
 		s.sh(fmt.Sprintf("cd srv/www; rm -f old*; echo %d > old%[1]d; mv img* img%[1]d; head -c 100000 /dev/urandom > new%[1]d", i))
 		m := s.run(step.kind)
-		if ids = append(ids, m.ID); step.parent >= 0 {
+		ids = append(ids, m.ID)
+		if step.parent >= 0 {
 			same(t, "base", ids[step.parent], m.Parent)
 		}
 		same(t, "new files in the archive", int64(i-step.parent), m.Files.Archive.Size/100000)
@@ -63,7 +64,8 @@ func TestRestoreFolder(t *testing.T) {
 	t.Parallel()
 	for _, mountPoint := range []bool{false, true} {
 		s := newSite(t)
-		if s.lines = "exclude *.log " + s.www + "/cache"; mountPoint {
+		s.lines = "exclude *.log " + s.www + "/cache"
+		if mountPoint {
 			s.mount("srv/www", "10M")
 		}
 		s.sh("cd srv/www; mkdir -p cache up/2026/12 z; echo a > a; ln a z/linked; echo c > cache/c; echo l > up/x.log; echo p > up/2026/12/p; chown -R 33:33 up; chmod 750 up/2026")

@@ -63,7 +63,8 @@ func TestSlowFilteredLogs(t *testing.T) {
 	id := s.run("full").ID
 	s.sql("INSERT forum.posts SELECT seq FROM " + upTo(100))
 	s.order("in the logs")
-	want, then := s.dump(), mark()
+	want := s.dump()
+	then := mark()
 	s.sql("DELETE FROM shop.orders")
 	for _, what := range []string{"--database=forum", "--mariadb"} {
 		says(t, s.exits(1, "restore", what, "--to", then), `binlog_do_db kept the changes to "forum" out`)

@@ -16,13 +16,16 @@ func TestSlowGeneratedRestores(t *testing.T) {
 	t.Parallel()
 	s := newSite(t).startDatabase(1, either([]string{"--plugin-load-add=ha_archive;ha_blackhole"}, nil)...)
 	schemas.Rounds(t, s.db.DB, nil, func(g *schemas.Generator) {
-		if g.Run("DROP USER IF EXISTS follower"); g.IntN(2) == 0 {
+		g.Run("DROP USER IF EXISTS follower")
+		if g.IntN(2) == 0 {
 			g.Run("CREATE USER follower; GRANT REPLICATION SLAVE ON *.* TO follower")
 		}
-		before, commit := schemas.Read(t, s.db.DB, false), g.Prepare()
+		before := schemas.Read(t, s.db.DB, false)
+		commit := g.Prepare()
 		s.run("full")
 		commit()
-		after, committed := schemas.Read(t, s.db.DB, false), mark()
+		after := schemas.Read(t, s.db.DB, false)
+		committed := mark()
 		for _, name := range g.Databases[1+len(g.Databases)/3:] {
 			g.Run("SET foreign_key_checks=0; DROP DATABASE `" + strings.ReplaceAll(name, "`", "``") + "`")
 		}

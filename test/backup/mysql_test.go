@@ -37,7 +37,8 @@ func TestMySQLAsInstalled(t *testing.T) {
 		t.Errorf("the increment has %d bytes, and its base %d", size, full.Database.Archive.Size)
 	}
 	same(t, "left behind", "", s.sh("ls files"))
-	want, then := s.dump(), mark()
+	want := s.dump()
+	then := mark()
 	s.sql("DROP DATABASE shop")
 	s.db.Stop()
 	says(t, s.drover("restore", "--mysql", "--to", then), "compared: 3 tables", "start MySQL now")

@@ -72,7 +72,8 @@ func TestOrders(t *testing.T) {
 	s.sql("DELETE FROM shop.orders WHERE id>41")
 	_, err := trust.MakeKeys(s.folder)
 	must.NoError(t, err)
-	d, table := director{s, freePort()}, byAnn("table", wire.Restore{Database: "shop", Table: "orders"})
+	d := director{s, freePort()}
+	table := byAnn("table", wire.Restore{Database: "shop", Table: "orders"})
 
 	stop := d.startAgent("")
 	says(t, d.send(wire.OrderPath, table).Refusal, `add "allow restore_beside"`)

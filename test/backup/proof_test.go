@@ -59,7 +59,10 @@ func TestCapture(t *testing.T) {
 	capture := exec.Command("sh", "-c", "exec tcpdump -i lo -B 65536 -U -w - port "+port+" >capture 2>capture.log")
 	capture.Dir = s.folder
 	must.NoError(t, capture.Start())
-	defer func() { _, _ = capture.Process.Kill(), capture.Wait() }()
+	defer func() {
+		_ = capture.Process.Kill()
+		_ = capture.Wait()
+	}()
 	must.Eventually(t, "tcpdump listens", func() bool { return strings.Contains(s.sh("cat capture.log || true"), "listening") })
 	same(t, "a plain repository shows it", true, shows("repo/"+s.run("full").ID+"/*"))
 	s.drover("restore", "--all")

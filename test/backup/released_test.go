@@ -11,7 +11,8 @@ import (
 func TestSlowReleasedRepository(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
-	s, old := newShop(t), release.Program(t, release.V020)
+	s := newShop(t)
+	old := release.Program(t, release.V020)
 	if s.sql("SELECT VERSION() LIKE '10.%'") != "1" {
 		t.Skip("0.2.0 can't back up this server")
 	}

@@ -49,7 +49,8 @@ func TestSlowUnusualServer(t *testing.T) {
 		return s.sql(`USE shop; SELECT GROUP_CONCAT(id, MD5(front), IFNULL(MD5(back), '-')) FROM scans; SELECT * FROM made;
 			SHOW CREATE TABLE made; SHOW CREATE TABLE form; SHOW CREATE TABLE stamps`)
 	}
-	want, then := state(), mark()
+	want := state()
+	then := mark()
 	s.sql("DROP DATABASE shop; SET GLOBAL sql_select_limit=1")
 	s.drover("restore", "--database=Shop", "--to", then)
 	same(t, "shop", want, state())

@@ -134,9 +134,13 @@ func (s *site) configure() {
 // start starts drover. Its output can be read once it has ended.
 func (s *site) start(arguments ...string) (cmd *exec.Cmd, stdout, stderr *bytes.Buffer) {
 	s.configure()
-	cmd, stdout, stderr = exec.Command(cmp.Or(s.program, sharedPath(s.t, "drover")), append(arguments, "-f", s.path("conf"), "--state", s.path("state"))...), new(bytes.Buffer), new(bytes.Buffer)
+	cmd = exec.Command(cmp.Or(s.program, sharedPath(s.t, "drover")), append(arguments, "-f", s.path("conf"), "--state", s.path("state"))...)
+	stdout = new(bytes.Buffer)
+	stderr = new(bytes.Buffer)
 	cmd.Env = append(os.Environ(), "DROVER_RUN="+s.path("run"), "PATH="+sharedPath(s.t, "")+":"+os.Getenv("PATH"))
-	cmd.Dir, cmd.Stdout, cmd.Stderr = s.folder, stdout, stderr
+	cmd.Dir = s.folder
+	cmd.Stdout = stdout
+	cmd.Stderr = stderr
 	must.NoError(s.t, cmd.Start())
 	s.t.Cleanup(func() { _ = cmd.Process.Kill() })
 	return cmd, stdout, stderr
@@ -146,7 +150,8 @@ func (s *site) start(arguments ...string) (cmd *exec.Cmd, stdout, stderr *bytes.
 func (s *site) exits(status int, arguments ...string) string {
 	s.t.Helper()
 	cmd, stdout, stderr := s.start(append([]string{"backup"}, arguments...)...)
-	if err := cmd.Wait(); cmd.ProcessState.ExitCode() != status {
+	err := cmd.Wait()
+	if cmd.ProcessState.ExitCode() != status {
 		s.t.Fatalf("drover backup %q: %v, want exit status %d\n%s%s", arguments, err, status, stdout, stderr)
 	}
 	if status == 0 {
@@ -177,11 +182,13 @@ func (s *site) list() []catalog.Backup { return ask[[]catalog.Backup](s, "list")
 func (s *site) agent() (stop func(syscall.Signal) string) {
 	cmd, stdout, stderr := s.start("agent", "--log-console")
 	stop = func(signal syscall.Signal) string {
-		_, _ = cmd.Process.Signal(signal), cmd.Wait()
+		_ = cmd.Process.Signal(signal)
+		_ = cmd.Wait()
 		return stdout.String() + stderr.String()
 	}
 	s.t.Cleanup(func() {
-		if log := stop(syscall.SIGKILL); s.t.Failed() {
+		log := stop(syscall.SIGKILL)
+		if s.t.Failed() {
 			s.t.Log(log)
 		}
 	})
@@ -200,7 +207,8 @@ func (s *site) flip(name string, at int64) {
 func (s *site) processes(text string) (found []string) {
 	all, _ := filepath.Glob("/proc/[0-9]*")
 	for _, p := range all {
-		if line, _ := os.ReadFile(p + "/cmdline"); bytes.Contains(line, []byte(s.path("state/backup"))) && bytes.Contains(line, []byte(text)) {
+		line, _ := os.ReadFile(p + "/cmdline")
+		if bytes.Contains(line, []byte(s.path("state/backup"))) && bytes.Contains(line, []byte(text)) {
 			found = append(found, p)
 		}
 	}

@@ -55,10 +55,12 @@ func killDatabase(r *trial) {
 
 // killSSHD starts the server again at once, or leaves it down until the job gives up.
 func killSSHD(r *trial) {
-	server, returns := r.bySSH(), r.IntN(3) > 0
+	server := r.bySSH()
+	returns := r.IntN(3) > 0
 	r.took *= 2
 	r.during(func(*os.Process, <-chan struct{}) {
-		if server.Stop(); returns {
+		server.Stop()
+		if returns {
 			server.start()
 		}
 	})
@@ -67,8 +69,10 @@ func killSSHD(r *trial) {
 
 // cutNetwork drops packets for a second, or until the job gives up. That takes three minutes, so only longer series try it.
 func (r *trial) cutNetwork(direction string) {
-	server, outage := r.bySSH(), time.Second
-	if r.took *= 2; r.IntN(3) > 0 && r.seed >= 5 {
+	server := r.bySSH()
+	outage := time.Second
+	r.took *= 2
+	if r.IntN(3) > 0 && r.seed >= 5 {
 		outage = 4 * time.Minute
 	}
 	r.during(func(_ *os.Process, ended <-chan struct{}) {
@@ -108,7 +112,8 @@ func changeByte(r *trial) {
 	f := r.first.Stored()[r.IntN(4)]
 	at := r.Int64N(f.Size)
 	r.flip(f.Name, at)
-	if r.spoilt = true; r.job[0] == "run" {
+	r.spoilt = true
+	if r.job[0] == "run" {
 		r.job[1] = "incremental"
 	}
 	says(r.t, r.undisturbed(), f.Name+" is damaged", fmt.Sprintf("in bytes %d to", at-at%f.Block))
@@ -119,7 +124,8 @@ func wrongPassword(r *trial) {
 	r.sql(`CREATE USER saver@localhost IDENTIFIED BY 'right # "one'; GRANT ALL ON *.* TO saver@localhost`)
 	r.dbLines = "user saver\npassword_file " + r.path("password")
 	r.sh("echo mistaken > password")
-	if output := r.undisturbed(); r.job[0] != "verify" {
+	output := r.undisturbed()
+	if r.job[0] != "verify" {
 		says(r.t, output, "check user and password_file")
 		same(r.t, "the job passed, or showed the password", false, r.passed || strings.Contains(output, "mistaken"))
 	}

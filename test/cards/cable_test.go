@@ -34,7 +34,8 @@ func takeCable(n links.Nodes, card Card, director, name string) cable {
 
 	for number := range byte(16) {
 		prefix := fmt.Sprintf("02:d0:01:%02x:%02x:", models[card], number)
-		near, far := withMAC(free, prefix+"01"), withMAC(free, prefix+"02")
+		near := withMAC(free, prefix+"01")
+		far := withMAC(free, prefix+"02")
 		if near == nil || far == nil {
 			continue
 		}

@@ -27,7 +27,8 @@ type history struct {
 // record keeps a node's history from now until the test ends.
 func (n network) record(node string) *history {
 	h := &history{downSince: map[string]time.Time{}, downFor: map[string]time.Duration{}}
-	links, addresses := make(chan netlink.LinkUpdate), make(chan netlink.AddrUpdate)
+	links := make(chan netlink.LinkUpdate)
+	addresses := make(chan netlink.AddrUpdate)
 	done := make(chan struct{})
 	n.Cleanup(func() { close(done) })
 

@@ -17,8 +17,10 @@ func TestKept(t *testing.T) {
 		{Card: Virtio, Back: IGB, Mode: lab.TUN},
 		{Card: Virtio, Bond: LACP, Mode: lab.NAT},
 	} {
-		l.Kernel, l.Family = "6.1", lab.V4
-		l.MTU, l.Event = Standard, ChangeMTU
+		l.Kernel = "6.1"
+		l.Family = lab.V4
+		l.MTU = Standard
+		l.Event = ChangeMTU
 
 		t.Run(string(l.Mode), func(t *testing.T) {
 			t.Log(l)

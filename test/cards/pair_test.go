@@ -141,7 +141,8 @@ func (d *director) awaitLinks() {
 // start runs drover director, which loads the data path itself, until the test ends.
 func (d *director) start(priority int) {
 	folder := d.TempDir()
-	config, log := filepath.Join(folder, "keepalived.conf"), filepath.Join(folder, "log")
+	config := filepath.Join(folder, "keepalived.conf")
+	log := filepath.Join(folder, "log")
 	must.NoError(d.T, os.WriteFile(config, fmt.Appendf(nil, pairConfig, d.number, priority), 0o600))
 
 	output := must.Get(os.Create(log))
@@ -149,7 +150,8 @@ func (d *director) start(priority int) {
 
 	d.history = d.record(d.node)
 	cmd := exec.Command("drover", "director", "--log-console", "--use-file", config)
-	cmd.Stdout, cmd.Stderr = output, output
+	cmd.Stdout = output
+	cmd.Stderr = output
 	d.do(d.node, cmd.Start)
 
 	d.Cleanup(func() {

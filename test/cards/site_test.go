@@ -95,7 +95,8 @@ func (s *site) plugDirector() {
 	front := s.connect(s.director, fmt.Sprintf("front%d", sites), l.Card, l.Bond)
 	s.uplinks = []uplink{front}
 	s.devices = []string{front.name}
-	s.front, s.back = front.name, front.name
+	s.front = front.name
+	s.back = front.name
 
 	for _, port := range front.switchPorts() {
 		s.joinVLAN(port, clientVLAN, l.VLANs)

@@ -44,7 +44,8 @@ func TestSlowMachinesMove(t *testing.T) {
 	}
 	lvs.Await("drover cluster resume")
 	lvs.awaitVoters("lvs1", "rs1", "rs2")
-	if s.Settle(); rs1.fence() <= before {
+	s.Settle()
+	if rs1.fence() <= before {
 		t.Error("a fencing token has gone back")
 	}
 }
@@ -53,7 +54,8 @@ func TestSlowOnlyVoterMoves(t *testing.T) {
 	t.Parallel()
 	s := Up(t, "lvs1:director", "rs1:server")
 	s.Machines[0].moveAsAdvised()
-	if s.Settle(); s.Machines[1].Status().Paused {
+	s.Settle()
+	if s.Machines[1].Status().Paused {
 		t.Error("the cluster is paused")
 	}
 }
@@ -81,7 +83,8 @@ func TestSlowDiskErrors(t *testing.T) {
 		t.Helper()
 		s.Settle()
 		before := last
-		if last = lvs.fence(); last <= before {
+		last = lvs.fence()
+		if last <= before {
 			t.Error("a fencing token has gone back")
 		}
 	}

@@ -43,10 +43,15 @@ func (m *Machine) serve(args ...string) (kill func()) {
 	m.site.Must(err)
 	defer log.Close()
 	cmd := exec.Command(Program, args...)
-	cmd.Stdout, cmd.Stderr, cmd.Env = log, log, append(os.Environ(), "STATE_DIRECTORY="+m.Home)
+	cmd.Stdout = log
+	cmd.Stderr = log
+	cmd.Env = append(os.Environ(), "STATE_DIRECTORY="+m.Home)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	m.site.Must(m.Start(cmd))
-	end := func(signal syscall.Signal) { _, _ = cmd.Process.Signal(signal), cmd.Wait() }
+	end := func(signal syscall.Signal) {
+		_ = cmd.Process.Signal(signal)
+		_ = cmd.Wait()
+	}
 	m.site.t.Cleanup(func() { end(syscall.SIGTERM) })
 	return func() { end(syscall.SIGKILL) }
 }

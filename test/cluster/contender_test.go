@@ -55,14 +55,16 @@ func (c *contender) contend(ctx context.Context, id int, random *rand.Rand, star
 			continue
 		}
 		misses = 0
-		g.token, g.got = h.token, time.Since(start)
+		g.token = h.token
+		g.got = time.Since(start)
 		c.grants.Add(1)
 		for checks := 1 + random.IntN(4); ; checks-- {
 			time.Sleep(10 * time.Millisecond)
 			at, safe := h.check()
 			g.held = max(g.held, at.Sub(start))
 			keep := c.keep.Load()
-			if c.keeping.Store(keep); !safe || ctx.Err() != nil || (checks <= 1 && !keep) {
+			c.keeping.Store(keep)
+			if !safe || ctx.Err() != nil || (checks <= 1 && !keep) {
 				break
 			}
 		}
@@ -99,7 +101,8 @@ func (c *contender) takeByCommand(ctx context.Context, r lock.Request) (h holdin
 		args = append(args, "-w", fmt.Sprint(r.Wait.Seconds()))
 	}
 	cmd := exec.CommandContext(ctx, Program, append(args, r.Name, "sh", "-c", "echo $DROVER_LOCK_TOKEN; exec cat")...)
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, limit
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	cmd.WaitDelay = limit
 	in, err := cmd.StdinPipe()
 	if err != nil {
 		return h, err
@@ -113,7 +116,10 @@ func (c *contender) takeByCommand(ctx context.Context, r lock.Request) (h holdin
 	}
 	c.process.Store(cmd)
 	lines := bufio.NewReader(out)
-	h.release = func() { _, _ = in.Close(), cmd.Wait() }
+	h.release = func() {
+		_ = in.Close()
+		_ = cmd.Wait()
+	}
 	h.check = func() (time.Time, bool) {
 		now := time.Now()
 		_, _ = io.WriteString(in, "\n") // the read fails too

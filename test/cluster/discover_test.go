@@ -36,9 +36,13 @@ func (m *Machine) startFindingDirector() (stop func()) {
 	m.site.Must(err)
 	defer log.Close()
 	director := exec.Command(Program, "director", "-l", "-f", m.Home+"/keepalived.conf")
-	director.Stdout, director.Stderr = log, log
+	director.Stdout = log
+	director.Stderr = log
 	m.site.Must(m.Start(director))
-	stop = func() { _, _ = director.Process.Signal(syscall.SIGTERM), director.Wait() }
+	stop = func() {
+		_ = director.Process.Signal(syscall.SIGTERM)
+		_ = director.Wait()
+	}
 	m.site.t.Cleanup(stop)
 	m.Await("drover status")
 	return stop

@@ -20,7 +20,9 @@ func TestSlowRefusedJoinChangesNothing(t *testing.T) {
 	lvs1, rs1, rs2, other := s.Machines[0], s.Add("rs1"), s.Add("rs2"), s.Add("other")
 	other.Run("drover cluster init --name other", "drover cluster join "+other.Addr.String())
 	other.Fails("drover cluster init", "in a cluster already")
-	expired, used, good := lvs1.Token("server", "--ttl 1s"), lvs1.Token("server"), lvs1.Token("server")
+	expired := lvs1.Token("server", "--ttl 1s")
+	used := lvs1.Token("server")
+	good := lvs1.Token("server")
 	rs1.Run(rs1.JoinCommand(lvs1, used))
 	lvs1.Await("sleep 1; drover cluster secrets", "sync.key") // the first token is over a second old, and upkeep has written what it will
 
@@ -56,7 +58,9 @@ func TestSlowRefusedJoinChangesNothing(t *testing.T) {
 func TestSlowRemovedMachineIsCutOff(t *testing.T) {
 	t.Parallel()
 	s := Up(t, "lvs1:director", "lvs2:director", "rs1:server")
-	lvs1, lvs2, rs1 := s.Machines[0], s.Machines[1], s.Machines[2]
+	lvs1 := s.Machines[0]
+	lvs2 := s.Machines[1]
+	rs1 := s.Machines[2]
 	lvs2.Await("cmp sync.key ../lvs1/sync.key")
 	rs1.Run("test ! -e sync.key")
 	rs2 := s.Add("rs2")

@@ -113,7 +113,8 @@ func (s *lockSite) try(seed uint64, fault func()) {
 	var running sync.WaitGroup
 	stop := func() { cancel(); running.Wait() }
 	defer stop()
-	start, histories := time.Now(), make([][]grant, len(s.contenders))
+	start := time.Now()
+	histories := make([][]grant, len(s.contenders))
 	for i, c := range s.contenders {
 		running.Go(func() { histories[i] = c.contend(ctx, i, rand.New(rand.NewPCG(seed, uint64(i+1))), start) })
 	}
@@ -146,7 +147,8 @@ func TestSlowLockHistory(t *testing.T) {
 	s := newLockSite(t)
 	s.try(1, func() {
 		leader := s.leader()
-		unpin, thaw := s.pin(s.contenders[leader]), s.faulty[leader].Freeze()
+		unpin := s.pin(s.contenders[leader])
+		thaw := s.faulty[leader].Freeze()
 		defer faults.All(unpin, s.faulty[leader].Unplug())()
 		time.Sleep(lock.TTL / 2) // the length of the fault
 		thaw()
@@ -204,7 +206,8 @@ func (s *lockSite) randomFault(seed uint64) {
 	var undo []faults.Undo
 	var expiry time.Duration
 	if random.IntN(2) == 0 {
-		undo, expiry = append(undo, s.pin(s.contenders[holder])), lock.TTL
+		undo = append(undo, s.pin(s.contenders[holder]))
+		expiry = lock.TTL
 	}
 	for _, victim := range victims {
 		what, end := faults.Random(random, s.faulty, victim)

@@ -47,7 +47,8 @@ func (s lockState) apply(step lockStep) (ok bool, _ lockState) {
 			return false, s
 		}
 		*holders++
-		if s.token = max(s.token, step.token); !step.shared {
+		s.token = max(s.token, step.token)
+		if !step.shared {
 			s.writerToken = step.token
 		}
 	}

@@ -106,7 +106,8 @@ func (m *Machine) StartAgent() {
 	m.site.Must(err)
 	defer log.Close()
 	agent := exec.Command(m.Program, "agent", "-l", "-f", m.Config, "-i", m.Name, "--state", m.Home+"/state")
-	agent.Stdout, agent.Stderr = log, log
+	agent.Stdout = log
+	agent.Stderr = log
 	agent.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // as a service: Linux shares the CPUs out by session
 	m.site.Must(m.Start(agent))
 	m.Agent = agent
@@ -116,7 +117,8 @@ func (m *Machine) StartAgent() {
 // StopAgent sends the agent a signal, and waits until it has ended.
 func (m *Machine) StopAgent(signal syscall.Signal) {
 	if m.Agent != nil {
-		_, _ = m.Agent.Process.Signal(signal), m.Agent.Wait()
+		_ = m.Agent.Process.Signal(signal)
+		_ = m.Agent.Wait()
 		m.Agent = nil
 	}
 }

@@ -21,7 +21,8 @@ import (
 func (m *Machine) startEtcd() (certFile, keyFile string, stop func()) {
 	s := m.site
 	certificate, key := selfsigned.PEM(&x509.Certificate{NotAfter: time.Now().Add(time.Hour), IPAddresses: []net.IP{m.Addr.AsSlice()}})
-	certFile, keyFile = filepath.Join(m.Home, "etcd.crt"), filepath.Join(m.Home, "etcd.key")
+	certFile = filepath.Join(m.Home, "etcd.crt")
+	keyFile = filepath.Join(m.Home, "etcd.key")
 	s.Must(os.WriteFile(certFile, certificate, 0o600))
 	s.Must(os.WriteFile(keyFile, key, 0o600))
 	pair, err := tls.LoadX509KeyPair(certFile, keyFile)

@@ -56,7 +56,9 @@ func (m *Machine) store() store.Store {
 func TestSlowLostQuorum(t *testing.T) {
 	t.Parallel()
 	s := Up(t, "lvs1:director", "rs1:server", "rs2:server")
-	lvs1, rs1, rs2 := s.Machines[0], s.Machines[1], s.Machines[2]
+	lvs1 := s.Machines[0]
+	rs1 := s.Machines[1]
+	rs2 := s.Machines[2]
 	lvs1.Fails("drover cluster recover", "nothing to recover")
 	lvs1.Await("grep -q " + rs2.Status().Self + " cluster/seen.json")
 	before := rs1.fence()

@@ -29,7 +29,9 @@ func TestSlowReleasedVoters(t *testing.T) {
 	for _, name := range []string{"lvs1", "rs1", "rs2"} {
 		s.Add(name).restartAs(release.Program(t, release.V030))
 	}
-	lvs1, rs1, rs2 := s.Machines[0], s.Machines[1], s.Machines[2]
+	lvs1 := s.Machines[0]
+	rs1 := s.Machines[1]
+	rs2 := s.Machines[2]
 	lvs1.Run("drover cluster init --name lvs1 --role director --address " + lvs1.Addr.String())
 	rs1.Join(lvs1, "server")
 	rs2.Join(lvs1, "server")

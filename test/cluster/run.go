@@ -18,7 +18,9 @@ func (m *Machine) Try(script string) (string, error) {
 	defer cancel()
 	var out bytes.Buffer
 	cmd := exec.CommandContext(ctx, "bash", "-ec", script)
-	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &out, &out, 10*time.Second
+	cmd.Stdout = &out
+	cmd.Stderr = &out
+	cmd.WaitDelay = 10 * time.Second
 	err := m.Start(cmd)
 	if err == nil {
 		err = cmd.Wait()

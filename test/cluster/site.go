@@ -36,7 +36,8 @@ func Main(m *testing.M) {
 type building struct{ *testing.M }
 
 func (b building) Run() int {
-	if flag.Parse(); testing.Short() { // every test with a Site is slow
+	flag.Parse()
+	if testing.Short() { // every test with a Site is slow
 		return b.M.Run()
 	}
 	Program = filepath.Join(os.TempDir(), "drover")
@@ -77,7 +78,8 @@ func Up(t testing.TB, machines ...string) *Site {
 	s := New(t)
 	for i, machine := range machines {
 		name, roles, _ := strings.Cut(machine, ":")
-		if m := s.Add(name); i == 0 {
+		m := s.Add(name)
+		if i == 0 {
 			m.Run("drover cluster init --name " + name + " --address " + m.Addr.String() + " --role " + roles)
 		} else {
 			m.Join(s.Machines[0], roles)

@@ -25,7 +25,8 @@ func TestPageSize(t *testing.T) {
 	if err != nil {
 		t.Fatalf("no built page: %v", err)
 	}
-	first, total := map[string]bool{}, 0
+	first := map[string]bool{}
+	total := 0
 	addImports(t, "app.js", first)
 	for _, f := range files {
 		size := packedSize(t, readBuilt(t, f.Name()))

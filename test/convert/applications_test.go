@@ -18,7 +18,8 @@ func TestSlowApplications(t *testing.T) {
 
 // compareApplications compares files with rewrites, local files, scripts, error pages and passwords.
 func compareApplications(t *testing.T, first, count uint64) {
-	root, trials := newRoot(t), map[string]trial{}
+	root := newRoot(t)
+	trials := map[string]trial{}
 	for seed := first; seed < first+count; seed++ {
 		r := rand.New(rand.NewPCG(seed, 3))
 		trials[fmt.Sprint("nginx/", seed)] = trial{"nginx", strings.ReplaceAll(nginxApplication(r), "/WWW", root), randomTour(r, true)}

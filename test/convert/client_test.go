@@ -72,7 +72,8 @@ func (e exchange) message() (head, most, last string) {
 	if e.Expect {
 		head += "Expect: 100-continue\r\n"
 	}
-	most, last = content()[:e.Size-1], content()[e.Size-1:e.Size]
+	most = content()[:e.Size-1]
+	last = content()[e.Size-1 : e.Size]
 	if e.Chunked {
 		return head + chunked, fmt.Sprintf("%x\r\n%s", e.Size, most), last + "\r\n0\r\n\r\n"
 	}
@@ -97,7 +98,8 @@ func (e exchange) ask(s *scene, w *wire) report {
 	case slowSender:
 		_, _ = io.WriteString(w, most)
 		time.Sleep(s.pause)
-		r["a server is held"], most = fmt.Sprint(len(s.seen()) > 0), ""
+		r["a server is held"] = fmt.Sprint(len(s.seen()) > 0)
+		most = ""
 	}
 	_ = w.SetWriteDeadline(time.Now().Add(must.Timeout))
 	sending.Go(func() { _, _ = io.WriteString(w, most+last) })

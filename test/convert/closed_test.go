@@ -58,11 +58,14 @@ func worksElsewhere(s source, refusal error) bool {
 // tryFile respells a generated file, and damages most. It returns what the peer and the import made of it.
 func tryFile(t *testing.T, program string, r *rand.Rand) (verdict string) {
 	sp := &speller{r, map[string]string{}, map[string]string{}, t.TempDir()}
-	generate, spell := randomNginx, sp.nginx
+	generate := randomNginx
+	spell := sp.nginx
 	if program == "haproxy" {
-		generate, spell = randomHAProxy, sp.haproxy
+		generate = randomHAProxy
+		spell = sp.haproxy
 	}
-	s, slips := splitSource(program, generate(r)).padded(r), pick(r, 0, 1, 1, 1, 1, 2)
+	s := splitSource(program, generate(r)).padded(r)
+	slips := pick(r, 0, 1, 1, 1, 1, 2)
 	plain := s.String()
 	for range slips {
 		s = s.damaged(r, program)
@@ -86,7 +89,8 @@ func tryFile(t *testing.T, program string, r *rand.Rand) (verdict string) {
 	}
 	_, refusal := file.start(t)
 	if slips == 0 {
-		if want, _, _ := printed(peerFile{program: program, text: plain}.read()); imported != want || err != nil || refusal != nil {
+		want, _, _ := printed(peerFile{program: program, text: plain}.read())
+		if imported != want || err != nil || refusal != nil {
 			t.Fatalf("the spelling counts: %v, %v\n%s\nwant\n%s", err, refusal, imported, want)
 		}
 	}
@@ -124,7 +128,8 @@ func compareRefusals(t *testing.T, imported string, requests []request) {
 		o, err := sendTo(front, r)
 		dropped := errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, syscall.ECONNRESET)
 		if dropped || o.Seen == "" && o.Status > 400 { // 400 is the server's answer to a damaged header
-			refused, statuses = append(refused, r), append(statuses, o.Status)
+			refused = append(refused, r)
+			statuses = append(statuses, o.Status)
 		}
 	}
 	if refused == nil {

@@ -34,7 +34,8 @@ func TestWritten(t *testing.T) {
 		t.Run(program, func(t *testing.T) {
 			data, err := os.ReadFile("testdata/" + program + ".conf")
 			must.NoError(t, err)
-			text, requests := strings.ReplaceAll(string(data), "/WWW", root), randomRequests(rand.New(rand.NewPCG(1, 1)), 200)
+			text := strings.ReplaceAll(string(data), "/WWW", root)
+			requests := randomRequests(rand.New(rand.NewPCG(1, 1)), 200)
 			if program == "drover" {
 				compareExport(t, text, append(requests, disguised()...))
 			} else {
@@ -140,7 +141,8 @@ func widerGuard(t *testing.T, r request, status int) bool {
 		}
 	}
 	for _, other := range others {
-		if r.URI = other + "?" + query; (status == 403 || status == 413) && send(t, r).Status == status {
+		r.URI = other + "?" + query
+		if (status == 403 || status == 413) && send(t, r).Status == status {
 			return true
 		}
 	}
@@ -165,7 +167,8 @@ func compareExport(t *testing.T, text string, requests []request) {
 	defer start(t, "haproxy", exported)()
 	for i, r := range requests {
 		got := send(t, r)
-		if diff := cmp.Diff(want[i], got); diff != "" && (got.Status != 400 || !strings.Contains(r.URI, "..")) {
+		diff := cmp.Diff(want[i], got)
+		if diff != "" && (got.Status != 400 || !strings.Contains(r.URI, "..")) {
 			t.Fatalf("%+v (-Drover +export):\n%s\n%s\n%s", r, diff, text, exported)
 		}
 	}

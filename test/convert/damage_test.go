@@ -19,7 +19,8 @@ var unimportant = map[string][]string{
 
 func (s source) padded(r *rand.Rand) (out source) {
 	for _, words := range s {
-		if out = append(out, words); unimportant[words[0]] != nil && r.IntN(2) == 0 {
+		out = append(out, words)
+		if unimportant[words[0]] != nil && r.IntN(2) == 0 {
 			out = append(out, strings.Fields(pick(r, unimportant[words[0]]...)))
 		}
 	}

@@ -24,7 +24,8 @@ func TestExportOfEveryKeyword(t *testing.T) {
 	key, err := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)
 	must.NoError(t, err)
 	folder := t.TempDir()
-	anyFile, exported := filepath.Join(folder, "any.pem"), filepath.Join(folder, "haproxy.cfg")
+	anyFile := filepath.Join(folder, "any.pem")
+	exported := filepath.Join(folder, "haproxy.cfg")
 	must.NoError(t, os.WriteFile(anyFile, slices.Concat(
 		pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}),
 		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})), 0o600))

@@ -64,14 +64,16 @@ func randomFailure(r *rand.Rand) exchange {
 
 func randomOddity(r *rand.Rand) exchange {
 	e := randomExchange(r)
-	if e.Answers = []string{pickKey(r, oddities)}; e.Method == "HEAD" { // most oddities are in the body
+	e.Answers = []string{pickKey(r, oddities)}
+	if e.Method == "HEAD" { // most oddities are in the body
 		e.Method = "GET"
 	}
 	return e
 }
 
 func randomClient(r *rand.Rand) exchange {
-	switch e := randomUpload(r); r.IntN(6) {
+	e := randomUpload(r)
+	switch r.IntN(6) {
 	case 0:
 		return exchange{Method: "GET", Client: impatient, Answers: []string{"stall"}}
 	case 1, 2:
@@ -116,7 +118,8 @@ func oneLine(text string) string {
 }
 
 func nginxFor(r *rand.Rand, p play) string {
-	options, upstream := oneLine(some(r, 2, fmt.Sprint("max_fails=", r.IntN(4))))+" fail_timeout=1h", ""
+	options := oneLine(some(r, 2, fmt.Sprint("max_fails=", r.IntN(4)))) + " fail_timeout=1h"
+	upstream := ""
 	location := timeouts(r, p, "%s %s;", "proxy_connect_timeout", "proxy_read_timeout", "proxy_send_timeout", "client_body_timeout", "send_timeout") +
 		some(r, 3, "proxy_buffering "+pick(r, "on;", "off;"), "proxy_request_buffering "+pick(r, "on;", "off;", "off;"),
 			fmt.Sprint("proxy_next_upstream_tries ", r.IntN(4), ";"), "proxy_next_upstream "+pick(r,

@@ -34,7 +34,8 @@ func TestIgnoredHaveProofs(t *testing.T) {
 
 func TestSlowIgnoredAreHarmless(t *testing.T) {
 	tier.Slow(t)
-	root, trials := newRoot(t), map[string]trial{}
+	root := newRoot(t)
+	trials := map[string]trial{}
 	for _, p := range proofs {
 		for i, play := range p.plays {
 			trials[fmt.Sprint(p.program, "/", p.name, "/", i)] = trial{p.program, strings.ReplaceAll(p.text, "/WWW", root), play}

@@ -62,7 +62,9 @@ func (f peerFile) start(t *testing.T) (stop func(), refusal error) {
 	ready := newHost() + ":7777"
 	cmd := f.command(t, ready)
 	var output bytes.Buffer
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = &output, &output, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.Stdout = &output
+	cmd.Stderr = &output
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	must.NoError(t, cmd.Start())
 	ended := make(chan struct{})
 	go func() { _ = cmd.Wait(); close(ended) }()

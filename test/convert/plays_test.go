@@ -29,7 +29,8 @@ func (o outage) run(s *scene) report {
 
 // tally counts the responses to a series of requests, and the servers' shares.
 func (s *scene) tally(method string) report {
-	counts, r := map[string]int{}, report{}
+	counts := map[string]int{}
+	r := report{}
 	for range 18 {
 		counts["response "+s.get(method)]++
 	}
@@ -49,7 +50,8 @@ func (c recovery) run(s *scene) report {
 	got := 0
 	s.listen(func(v *visit, _ int) string {
 		if v.server == 0 {
-			if got++; got == 1 {
+			got++
+			if got == 1 {
 				return c.Fault
 			}
 		}
@@ -78,7 +80,8 @@ func (c checkup) run(s *scene) report {
 	var first *visit
 	must.Eventually(s.t, "each server has had more checks than it may fail", func() (done bool) {
 		s.locked(func() {
-			if done = slices.Min(checks) > 3; done {
+			done = slices.Min(checks) > 3
+			if done {
 				first = s.checks[0]
 			}
 		})
@@ -97,7 +100,8 @@ type series struct {
 
 func (c series) run(s *scene) report {
 	s.listen(func(*visit, int) string { return "" })
-	r, w := report{}, s.dial()
+	r := report{}
+	w := s.dial()
 	for i := range 4 {
 		if i == 2 && c.Pause && !w.stall() || i == 2 && c.Reconnect {
 			r["client's connections"] += "| "
@@ -108,7 +112,8 @@ func (c series) run(s *scene) report {
 		fmt.Fprint(w, head)
 		text, response := w.response(c.Method)
 		r["responses"] += text + ", "
-		if r["client's connections"] += "request "; response == nil || response.Close {
+		r["client's connections"] += "request "
+		if response == nil || response.Close {
 			r["client's connections"] += "| "
 			w = s.dial()
 		}

@@ -91,14 +91,17 @@ func (sp *speller) nginxWord(word, directive string) string {
 // include moves a line into a file, beside others that the pattern does not match.
 func (sp *speller) include(line string) string {
 	name := fmt.Sprint("-", len(sp.files), ".inc")
-	sp.files["a"+name], sp.files[".a"+name], sp.files["."+name] = line, "allow all;", "allow all;"
+	sp.files["a"+name] = line
+	sp.files[".a"+name] = "allow all;"
+	sp.files["."+name] = "allow all;"
 	return " include " + pick(sp.Rand, "", sp.folder+"/") + pick(sp.Rand, "a", "*", "?", "[!b]", "[^b]", "[a-c]") + name + ";"
 }
 
 func (sp *speller) haproxy(s source) (text string) {
 	head := "global\n"
 	for _, words := range s {
-		if n := len(words) - 1; n > 2 && words[0] == "acl" && sp.IntN(8) == 0 && !slices.Contains(words, ".js") {
+		n := len(words) - 1
+		if n > 2 && words[0] == "acl" && sp.IntN(8) == 0 && !slices.Contains(words, ".js") {
 			name := fmt.Sprint(len(sp.files), ".lst")
 			sp.files[name] = "# all\r0.0.0.0/0\n\n \t" + words[n] + pick(sp.Rand, "\n", "\r\n", "")
 			words = append(slices.Clone(words[:n]), "-f", sp.folder+"/"+name)

@@ -33,7 +33,8 @@ func confirm(t *testing.T, s samples.Sample, file peerFile) {
 	}
 	for path := range strings.FieldsSeq(samples.Paths) {
 		status := send(t, request{Method: "GET", Host: "one.example", URI: path}).Status
-		if want := slices.Contains(strings.Fields(s.Want), path); status >= 400 && !want || status < 400 && want && s.Verdict == samples.Whole {
+		want := slices.Contains(strings.Fields(s.Want), path)
+		if status >= 400 && !want || status < 400 && want && s.Verdict == samples.Whole {
 			t.Errorf("%s gets %d", path, status)
 		}
 	}

@@ -80,16 +80,21 @@ func (s *scene) serve(server int, w *wire) {
 		if err != nil {
 			return
 		}
-		v, answer := &visit{Request: r, server: server, connection: connection}, ""
+		v := &visit{Request: r, server: server, connection: connection}
+		answer := ""
 		s.locked(func() {
 			list := &s.visits
 			if r.URL.Path == "/health" {
 				list = &s.checks
 			}
-			answer, *list = s.choose(v, len(*list)), append(*list, v)
+			answer = s.choose(v, len(*list))
+			*list = append(*list, v)
 		})
 		body, end := w.perform(r, answers[answer])
-		s.locked(func() { v.body, v.end = body, end })
+		s.locked(func() {
+			v.body = body
+			v.end = end
+		})
 		if end != "answered" || r.Close {
 			return
 		}
@@ -139,7 +144,8 @@ func (w *wire) perform(r *http.Request, answer []string) (body, end string) {
 			if r.Header.Get("Expect") != "" && !strings.HasPrefix(answer[0], "HTTP/") {
 				_, _ = io.WriteString(w, "HTTP/1.1 100 Continue\r\n\r\n") // the read fails too
 			}
-			if body = describe(io.ReadAll(r.Body)); strings.HasPrefix(answer[0], "HTTP/1.1 4") {
+			body = describe(io.ReadAll(r.Body))
+			if strings.HasPrefix(answer[0], "HTTP/1.1 4") {
 				body = "unwanted" // the upload races with the refusal
 			}
 		case deaf:
@@ -154,7 +160,8 @@ func (w *wire) perform(r *http.Request, answer []string) (body, end string) {
 			}
 			return body, "closed"
 		default:
-			if head, _, ok := strings.Cut(step, "\r\n\r\n"); r.Method == "HEAD" && strings.HasPrefix(step, "HTTP/") && ok {
+			head, _, ok := strings.Cut(step, "\r\n\r\n")
+			if r.Method == "HEAD" && strings.HasPrefix(step, "HTTP/") && ok {
 				step = head + "\r\n\r\n"
 			}
 			if _, err := io.WriteString(w, step); err != nil {

@@ -80,7 +80,8 @@ type record struct {
 // echoFastCGI answers with the parameters that it got. Like PHP, it answers 404 if the script is missing.
 func echoFastCGI(conn net.Conn) {
 	const end, params, stdin, stdout = 3, 4, 5, 6
-	in, streams := bufio.NewReader(conn), map[uint8][]byte{}
+	in := bufio.NewReader(conn)
+	streams := map[uint8][]byte{}
 	var h record
 	for h.Type != stdin || h.Length > 0 {
 		if binary.Read(in, binary.BigEndian, &h) != nil {
@@ -90,7 +91,8 @@ func echoFastCGI(conn net.Conn) {
 		_, _ = io.ReadFull(in, data) // the next read fails too
 		streams[h.Type] = append(streams[h.Type], data[:h.Length]...)
 	}
-	values, seen := pairs(streams[params]), []string{fmt.Sprint("body=", len(streams[stdin]))}
+	values := pairs(streams[params])
+	seen := []string{fmt.Sprint("body=", len(streams[stdin]))}
 	for name, value := range values {
 		if value != "" && (value != "0" || !strings.HasSuffix(name, "CONTENT_LENGTH")) && !ownParams.MatchString(name) {
 			seen = append(seen, name+"="+value)
@@ -117,17 +119,20 @@ var ownParams = regexp.MustCompile(`^(SERVER_SOFTWARE|REMOTE_PORT|HTTP_X_FORWARD
 // pairs decodes FastCGI's names and values. The last of a name counts, as in PHP.
 func pairs(data []byte) map[string]string {
 	length := func() (n int) {
-		if n = int(data[0]); n < 128 {
+		n = int(data[0])
+		if n < 128 {
 			data = data[1:]
 		} else {
-			n, data = int(binary.BigEndian.Uint32(data)&^(1<<31)), data[4:]
+			n = int(binary.BigEndian.Uint32(data) &^ (1 << 31))
+			data = data[4:]
 		}
 		return n
 	}
 	all := map[string]string{}
 	for len(data) > 0 {
 		name, value := length(), length()
-		all[string(data[:name])], data = string(data[name:name+value]), data[name+value:]
+		all[string(data[:name])] = string(data[name : name+value])
+		data = data[name+value:]
 	}
 	return all
 }

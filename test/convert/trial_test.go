@@ -80,10 +80,12 @@ func (tr trial) judge(t *testing.T) {
 		var side sync.WaitGroup
 		side.Go(func() { peerRan = t.Run("peer", func(t *testing.T) { peer = tr.through(t, startPeer, scale) }) })
 		droverRan := t.Run("import", func(t *testing.T) { drover = tr.through(t, startImport, scale) })
-		if side.Wait(); !peerRan || !droverRan {
+		side.Wait()
+		if !peerRan || !droverRan {
 			return
 		}
-		if diff = tr.differences(t, peer, drover); diff == "" {
+		diff = tr.differences(t, peer, drover)
+		if diff == "" {
 			return
 		}
 	}
@@ -137,7 +139,8 @@ func importWhole(t *testing.T, f peerFile) string {
 
 // differences lists the reports' aspects, if one differs that no known difference covers.
 func (tr trial) differences(t *testing.T, peer, drover report) (text string) {
-	all, unknown := maps.Clone(peer), false
+	all := maps.Clone(peer)
+	unknown := false
 	maps.Copy(all, drover)
 	for _, aspect := range slices.Sorted(maps.Keys(all)) {
 		if peer[aspect] == drover[aspect] {
@@ -147,7 +150,8 @@ func (tr trial) differences(t *testing.T, peer, drover report) (text string) {
 		} else if name := excuse(tr, aspect, peer, drover); name != "" {
 			t.Log("known difference:", name)
 		} else {
-			text, unknown = text+fmt.Sprintf("! %s: %s has %q, Drover %q\n", aspect, tr.program, peer[aspect], drover[aspect]), true
+			text = text + fmt.Sprintf("! %s: %s has %q, Drover %q\n", aspect, tr.program, peer[aspect], drover[aspect])
+			unknown = true
 		}
 	}
 	if !unknown {

@@ -47,7 +47,9 @@ func (h Host) try(line, input string) (string, error) {
 	words := strings.Fields(line)
 	var out strings.Builder
 	cmd := exec.Command(words[0], words[1:]...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &out, &out
+	cmd.Stdin = strings.NewReader(input)
+	cmd.Stdout = &out
+	cmd.Stderr = &out
 	err := h.Do(cmd.Run)
 	return out.String(), err
 }

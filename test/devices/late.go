@@ -29,7 +29,8 @@ func (s *Site) CheckLateDevice(t *testing.T, in, out Kind) {
 			t.Fatal(err)
 		}
 	}
-	before, deadline := s.forwarded(t), time.Now().Add(waitTimeout)
+	before := s.forwarded(t)
+	deadline := time.Now().Add(waitTimeout)
 	must.NoError(t, errors.Join(client.SetDeadline(deadline), server.SetDeadline(deadline)))
 	for range datagrams {
 		must.NoError(t, Echo(client, server, 10, 1))

@@ -108,7 +108,8 @@ func (s *Site) join(t *testing.T, kind Kind, a, b Host) link {
 	s.last++
 	l := s.last
 	below, over := kind.parts()
-	port, stack := l.device(), ""
+	port := l.device()
+	stack := ""
 	if over != "" {
 		port = fmt.Sprintf("port%d", l)
 		stack = fmt.Sprintf(stacked[over]+"; link set %[2]s up;", l.device(), port)

@@ -41,7 +41,8 @@ func (s *Site) Load(t *testing.T) {
 
 // checkHooks: director and server have found every device, and chosen its hook.
 func (s *Site) checkHooks(t *testing.T) {
-	director, server := s.hooks(t, s.Director, "datapath"), s.hooks(t, s.server, "realserver")
+	director := s.hooks(t, s.Director, "datapath")
+	server := s.hooks(t, s.server, "realserver")
 	for _, links := range []map[Kind]link{s.front, s.back} {
 		for kind, l := range links {
 			if got := director[l.device()]; got != kind.hook() {

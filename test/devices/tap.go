@@ -18,9 +18,11 @@ func openTap(t *testing.T, h Host, name string, kind Kind) *os.File {
 	const path = "/dev/net/tun"
 	request, err := unix.NewIfreq(name)
 	must.NoError(t, err)
-	mode, offloads := uint16(unix.IFF_TAP), unix.TUN_F_CSUM|unix.TUN_F_TSO4|unix.TUN_F_TSO6
+	mode := uint16(unix.IFF_TAP)
+	offloads := unix.TUN_F_CSUM | unix.TUN_F_TSO4 | unix.TUN_F_TSO6
 	if kind == Tun {
-		mode, offloads = unix.IFF_TUN, 0
+		mode = unix.IFF_TUN
+		offloads = 0
 	}
 	request.SetUint16(mode | unix.IFF_NO_PI | unix.IFF_VNET_HDR)
 	fd := in(t, h, func() (int, error) { return unix.Open(path, unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0) })

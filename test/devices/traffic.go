@@ -106,7 +106,8 @@ func (s *Site) udpSockets(t *testing.T, v service) (client, server *net.UDPConn)
 
 // Echo sends datagrams by one write, and has the server send each of them back.
 func Echo(client, server *net.UDPConn, size, count int) error {
-	want, got := payload()[:size], make([]byte, size+1)
+	want := payload()[:size]
+	got := make([]byte, size+1)
 	if _, err := client.Write(bytes.Repeat(want, count)); err != nil {
 		return err
 	}

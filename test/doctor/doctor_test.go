@@ -40,7 +40,8 @@ ls -R /sys/fs/bpf /run /etc; cd /proc/sys/net/ipv4; grep -r . conf/all conf/eth0
 func TestWithoutTheModule(t *testing.T) {
 	s := &site{links.Nodes{T: t}}
 	before := s.must("", "", "cut", "-d ", "-f1", "/proc/modules")
-	if output, exit := s.Exec("", "", "drover", "doctor"); exit != 3 || !strings.Contains(output, "modprobe ip_vs") {
+	output, exit := s.Exec("", "", "drover", "doctor")
+	if exit != 3 || !strings.Contains(output, "modprobe ip_vs") {
 		t.Errorf("status %d: %s", exit, output)
 	}
 	if diff := cmp.Diff(before, s.must("", "", "cut", "-d ", "-f1", "/proc/modules")); diff != "" {
@@ -98,7 +99,8 @@ func TestMistakesOnServers(t *testing.T) {
 	s.Sysctl("lvs1", "vs/conntrack", "1")
 	s.must("lvs1", "table ip nat {\nchain out {\ntype nat hook postrouting priority 100\nip daddr 198.51.100.0/24 masquerade\n}\n}\n", "nft", "-f", "-")
 	r := s.expect("lvs1", "check_wrong server_answers_arp server_lacks_vip vrrp_setting_differs")
-	if got := codes(r.Moving); !strings.Contains(got, "move_firewall") || !strings.Contains(got, "move_sysctl") {
+	got := codes(r.Moving)
+	if !strings.Contains(got, "move_firewall") || !strings.Contains(got, "move_sysctl") {
 		t.Errorf("on a move: %s", got)
 	}
 

@@ -27,7 +27,8 @@ var nodes = map[string]int{"lvs1": 1, "lvs2": 2, "rs1": 11, "rs2": 12}
 
 func newSite(t *testing.T, name string) *site {
 	s := &site{links.Nodes{T: t, Prefix: name}}
-	add, router := "netns add @router\nnetns add @rs3\n", "link add br0 up type bridge\naddress add 192.0.2.254/24 dev br0\n"
+	add := "netns add @router\nnetns add @rs3\n"
+	router := "link add br0 up type bridge\naddress add 192.0.2.254/24 dev br0\n"
 	for node := range nodes {
 		add += "netns add @" + node + "\n"
 		router += fmt.Sprintf("link add %s up master br0 type veth peer name eth0 netns @%[1]s\n", node)
@@ -117,7 +118,8 @@ func (s *site) awaitVIP(node, vip string) {
 func (s *site) expect(node, want string, flags ...string) *examine.Report {
 	s.Helper()
 	for end := time.Now().Add(2 * time.Minute); ; {
-		began, r := time.Now(), &examine.Report{}
+		began := time.Now()
+		r := &examine.Report{}
 		output, exit := s.Exec(node, "", append([]string{"drover", "doctor", "--json"}, flags...)...)
 		if err := json.Unmarshal([]byte(output), r); err != nil {
 			s.Fatalf("%s: status %d: %v: %s", node, exit, err, output)

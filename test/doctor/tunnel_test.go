@@ -80,7 +80,8 @@ func TestTunnels(t *testing.T) {
 	s.must("rs1", "", up...) // it keeps the counter
 	var status realserver.Status
 	text := s.must("rs1", "", "drover", "realserver", "status", "--json")
-	if err := json.Unmarshal([]byte(text), &status); err != nil || status.Clamped < 4 || status.MSS4 != 1400 || len(status.Problems) > 0 {
+	err := json.Unmarshal([]byte(text), &status)
+	if err != nil || status.Clamped < 4 || status.MSS4 != 1400 || len(status.Problems) > 0 {
 		t.Errorf("status: %s (%v)", text, err)
 	}
 	s.must("rs1", "", "drover", "realserver", "down")

@@ -21,7 +21,8 @@ func (r *Recorder) Header() *message.Header { return &r.header }
 // WriteHeader implements message.ResponseWriter.
 func (r *Recorder) WriteHeader(status int) {
 	if r.Code == 0 {
-		r.Code, r.header = status, r.header.Clone()
+		r.Code = status
+		r.header = r.header.Clone()
 	}
 }
 

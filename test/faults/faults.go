@@ -124,7 +124,8 @@ func (m *Machine) SlowDisk(delay time.Duration) Undo {
 	}
 	ctx, cancel := context.WithCancel(m.T.Context())
 	cmd := exec.CommandContext(ctx, "strace", args...)
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(unix.SIGTERM) }, 10*time.Second
+	cmd.Cancel = func() error { return cmd.Process.Signal(unix.SIGTERM) }
+	cmd.WaitDelay = 10 * time.Second
 	if err := cmd.Start(); err != nil {
 		m.T.Fatal(err)
 	}

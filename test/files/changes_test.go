@@ -15,7 +15,8 @@ func (r *trial) both(s *Server, script string) {
 // change makes random changes on the origin and, in a merging tree, uploads on the others. It leaves one server out.
 func (r *trial) change(except *Server) {
 	for _, s := range r.Servers {
-		if r.made++; r.merge && s != r.origin && s != except {
+		r.made++
+		if r.merge && s != r.origin && s != except {
 			r.both(s, fmt.Sprintf("mkdir -p uploads; seq %d > uploads/%d", r.IntN(50000), r.made))
 		}
 	}

@@ -66,7 +66,8 @@ func New(t *testing.T, servers int, tree ...string) *Cluster {
 	var daemons []*sshd.Server
 	for _, name := range lab.Servers[:servers] {
 		s := c.newServer(name)
-		c.Servers, daemons = append(c.Servers, s), append(daemons, s.sshd)
+		c.Servers = append(c.Servers, s)
+		daemons = append(daemons, s.sshd)
 	}
 	c.Login, err = sshd.NewLogin(t.Context(), filepath.Join(c.Folder, "login"), daemons...)
 	c.Must(err)

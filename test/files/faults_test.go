@@ -46,7 +46,8 @@ var faults = []struct {
 	}},
 	{"disk full", func(r *trial, s *Server) func() {
 		s.Run(fmt.Sprintf("cat /dev/zero > ballast || truncate -s -%dK ballast", r.IntN(2)*r.IntN(400)))
-		if r.change(s); s == r.origin {
+		r.change(s)
+		if s == r.origin {
 			r.both(s, "rm -f d0/f*") // that needs no room
 		}
 		r.moment(time.Second)
@@ -145,7 +146,8 @@ func killChild(parent int) bool {
 
 // killMove kills the old or the new origin during a move. Afterwards all must agree on one of them.
 func (r *trial) killMove(*Server) func() {
-	old, next := r.origin, r.other(r.origin)
+	old := r.origin
+	next := r.other(r.origin)
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -159,7 +161,8 @@ func (r *trial) killMove(*Server) func() {
 	for _, s := range r.Servers {
 		s.Await("drover files status", fmt.Sprintf("origin %s, epoch %d", claim.Origin, claim.Epoch))
 	}
-	if r.t.Logf("the move ended in epoch %d", claim.Epoch); claim.Origin == next.Name {
+	r.t.Logf("the move ended in epoch %d", claim.Epoch)
+	if claim.Origin == next.Name {
 		r.origin = next
 	}
 	return func() {}

@@ -59,7 +59,8 @@ func TestSlowUploadsThroughTheVIP(t *testing.T) {
 	c.Same()
 	want := rs1.Run("cat photos/{1..100}")
 	for i, s := range c.Servers {
-		if got := run(lab.Client, fmt.Sprintf(curl+"http://%s:81/2026/12/[1-100]", s.Addr)); got != want || stored[i].Load() < 20 {
+		got := run(lab.Client, fmt.Sprintf(curl+"http://%s:81/2026/12/[1-100]", s.Addr))
+		if got != want || stored[i].Load() < 20 {
 			t.Errorf("%s took %d uploads, want a third. It serves:\n%s", s.Name, stored[i].Load(), got)
 		}
 	}

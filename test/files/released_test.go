@@ -14,7 +14,9 @@ func TestSlowReleasedTree(t *testing.T) {
 	tier.Slow(t)
 	c, rs1, rs2, rs3 := trio(t, "merge")
 	old := release.Program(t, release.V020)
-	rs1.Program, rs2.Program, rs3.Program = old, old, old
+	rs1.Program = old
+	rs2.Program = old
+	rs3.Program = old
 	upgrade := func(s *Server) { s.away(func() { s.Program = program }) }
 	rs1.fill("site/a", 60)
 	c.Start()

@@ -73,7 +73,8 @@ func (s *Server) StartAgent() {
 	s.c.Must(err)
 	defer log.Close()
 	agent := exec.Command(s.Program, "agent", "-lD", "-f", filepath.Join(s.c.Folder, "drover.conf"), "-i", s.Name, "--state", s.Home+"/state")
-	agent.Stdout, agent.Stderr = log, log
+	agent.Stdout = log
+	agent.Stderr = log
 	agent.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // as a service: Linux shares the CPUs out by session
 	s.c.Must(s.Start(agent))
 	s.agent = agent
@@ -83,7 +84,8 @@ func (s *Server) StartAgent() {
 // StopAgent sends the agent a signal, and waits until it has ended.
 func (s *Server) StopAgent(signal syscall.Signal) {
 	if s.agent != nil {
-		_, _ = s.agent.Process.Signal(signal), s.agent.Wait()
+		_ = s.agent.Process.Signal(signal)
+		_ = s.agent.Wait()
 		s.agent = nil
 	}
 }
@@ -94,7 +96,10 @@ func (s *Server) Try(script string) (string, error) {
 	defer cancel()
 	var out bytes.Buffer
 	cmd := s.c.Lab.Command(ctx, "bash", "-ec", script)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = s.Home, &out, &out, 10*time.Second
+	cmd.Dir = s.Home
+	cmd.Stdout = &out
+	cmd.Stderr = &out
+	cmd.WaitDelay = 10 * time.Second
 	err := s.Start(cmd)
 	if err == nil {
 		err = cmd.Wait()

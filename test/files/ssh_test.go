@@ -61,10 +61,15 @@ func TestCaptureHoldsNothing(t *testing.T) {
 	tcpdump := exec.Command("sh", "-c", "exec tcpdump -n -Z root -i eth0 -B 32768 -U --immediate-mode -w - > capture 2> capture.log")
 	tcpdump.Dir = rs2.Home
 	c.Must(rs2.Start(tcpdump))
-	defer func() { _, _ = tcpdump.Process.Kill(), tcpdump.Wait() }()
+	defer func() {
+		_ = tcpdump.Process.Kill()
+		_ = tcpdump.Wait()
+	}()
 	rs2.Await("cat capture.log", "listening")
 	c.Start()
-	name, content, control := rand.Text(), rand.Text(), rand.Text()
+	name := rand.Text()
+	content := rand.Text()
+	control := rand.Text()
 	planted := bytes.Repeat([]byte(content), 4000)
 	c.Must(os.WriteFile(rs1.Site+"/"+name, planted, 0o644))
 	c.Same()

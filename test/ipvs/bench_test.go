@@ -60,7 +60,8 @@ func TestLoadTime(t *testing.T) {
 	}
 	var theirs, ours []float64
 	for range 3 {
-		theirs, ours = append(theirs, measure(s.keepalived)), append(ours, measure(s.director, onIPVS()...))
+		theirs = append(theirs, measure(s.keepalived))
+		ours = append(ours, measure(s.director, onIPVS()...))
 	}
 	t.Logf("keepalived %.1f s, Drover %.1f s: %.2f times as long", theirs, ours, slices.Min(ours)/slices.Min(theirs))
 }

@@ -63,7 +63,8 @@ func (s *site) visit(vip string, n int) (all []*visitor) {
 			return err
 		}
 		s.Cleanup(func() { v.Close() })
-		if v.server, err = v.get(); err == nil {
+		v.server, err = v.get()
+		if err == nil {
 			all = append(all, v)
 		}
 		return err

@@ -84,7 +84,8 @@ func TestCommands(t *testing.T) {
 		}
 	}
 
-	before, saved := s.rules("drover"), s.file("saved", "")
+	before := s.rules("drover")
+	saved := s.file("saved", "")
 	s.expect("drover", "drover tune set expire_nodest_conn 1 && drover save | tee "+saved, 0, "tune set expire_nodest_conn 1")
 	s.expect("drover", "drover acl add deny 203.0.113.0/24", 1, "access rules need BPF")
 	s.expect("drover", "printf 'ipvsadm -A -f 1\nacl limit --rate 5/s --burst 5\n' | drover restore", 1, "needs BPF")
@@ -113,16 +114,19 @@ func (s *site) killRestore(node string) {
 	for end := time.Now().Add(3 * time.Minute); !strings.Contains(s.proc(node, "ip_vs"), "FWM  000003E9") && time.Now().Before(end); {
 		time.Sleep(20 * time.Millisecond)
 	}
-	if err := errors.Join(cmd.Process.Kill(), cmd.Wait()); err == nil || !strings.Contains(s.proc(node, "ip_vs"), "FWM  000003E9") {
+	err := errors.Join(cmd.Process.Kill(), cmd.Wait())
+	if err == nil || !strings.Contains(s.proc(node, "ip_vs"), "FWM  000003E9") {
 		s.Fatalf("the restore was not killed in the middle: %v", err)
 	}
 }
 
 // TestSameTable runs the same generated file under keepalived and Drover, while servers fail and return.
 func TestSameTable(t *testing.T) {
-	seed, nodes := *firstSeed, []string{"keepalived", "drover"}
+	seed := *firstSeed
+	nodes := []string{"keepalived", "drover"}
 	t.Logf("seed %d", seed)
-	s, listeners := newSite(t, nodes...), map[string][]net.Listener{}
+	s := newSite(t, nodes...)
+	listeners := map[string][]net.Listener{}
 	for _, node := range nodes {
 		s.IP(node, "address add 198.51.100.11/32 dev lo\naddress add 198.51.100.12/32 dev lo\naddress add 198.51.100.13/32 dev lo")
 		s.configure(node, madeup.PoolFile(seed, 16))

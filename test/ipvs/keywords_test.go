@@ -19,7 +19,8 @@ func TestAdoptionOfMarkInGroup(t *testing.T) {
 	s.configure("lvs1", instance(100)+"virtual_server_group G {\nfwmark 9\n192.0.2.101 80\n}\n"+strings.Replace(direct, "192.0.2.100 80", "group G", 1))
 	stop := s.keepalived("lvs1", "--dont-release-ipvs")
 	s.awaitOutput("lvs1", "ipvsadm -Sn | wc -l", "6")
-	open, before := s.visit("192.0.2.100", 10), s.rules("lvs1")
+	open := s.visit("192.0.2.100", 10)
+	before := s.rules("lvs1")
 	stop(syscall.SIGTERM)
 	s.director("lvs1")
 	s.awaitOutput("lvs1", "ip -4 address", "192.0.2.100/")
@@ -63,7 +64,8 @@ func TestIPVLAN(t *testing.T) {
 // whether it sees an address, and its nice value.
 func TestProcessKeywords(t *testing.T) {
 	s := newCluster(t)
-	script, calls := s.file("script", ""), s.file("calls", "")
+	script := s.file("script", "")
+	calls := s.file("calls", "")
 	pid := "/run/keepalived/" + s.Prefix + "lvs1/keepalived_one.pid"
 	s.check(os.WriteFile(script, []byte("#!/bin/sh\necho $1 $(ip -o -4 address | grep -c \" $2/\") nice $(cut -d' ' -f19 /proc/$$/stat) >>"+calls+"\n"), 0o755))
 	s.configure("", fmt.Sprintf("net_namespace %slvs1\ninstance one\nglobal_defs {\nscript_user root\nrs_init_notifies\nvrrp_priority -5\nvrrp_no_swap\n"+

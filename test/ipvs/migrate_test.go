@@ -54,7 +54,8 @@ func (s *site) gather(open []*visitor, vips ...string) *crowd {
 			_ = s.In("client", func() (err error) {
 				for ; !c.stopped.Load(); time.Sleep(3 * pause) {
 					v := &visitor{}
-					if v.Conn, err = s.dial(vip, time.Minute); err == nil {
+					v.Conn, err = s.dial(vip, time.Minute)
+					if err == nil {
 						v.server, err = v.get()
 					}
 					if err != nil {
@@ -116,7 +117,8 @@ func TestMigrate(t *testing.T) {
 	s.configure("lvs1", strings.Replace(instance(100), vips[0], strings.Join(vips, "\n"), 1)+direct+service(vips[1], "NAT", "198.51.100.13"))
 	s.keepalived("lvs1")
 	s.awaitOutput("lvs1", "ipvsadm -Sn | wc -l", "5")
-	open, table := append(s.visit(vips[0], 100), s.visit(vips[1], 100)...), s.rules("lvs1")
+	open := append(s.visit(vips[0], 100), s.visit(vips[1], 100)...)
+	table := s.rules("lvs1")
 	if oldKernel() {
 		if output := s.expect("lvs1", "drover migrate", 1, "this kernel lacks"); strings.Count(output, "\n") != 1 {
 			t.Errorf("want one line:\n%s", output)
@@ -191,7 +193,8 @@ chain guard { type filter hook input priority 0; ip saddr 203.0.113.0/24 drop; }
 	killed := exec.Command("drover", "migrate", "--back", "--yes", "--force", "--watch", "10s")
 	s.check(s.In("lvs1", killed.Start))
 	s.awaitOutput("lvs1", "drover datapath status", "drover migrate chose it")
-	_, _ = killed.Process.Kill(), killed.Wait()
+	_ = killed.Process.Kill()
+	_ = killed.Wait()
 	s.migrate("", 0, "interrupted", "is on BPF")
 	s.expect("lvs1", "drover acl list", 0, "198.51.100.200")
 	persists("after a killed move")

@@ -70,7 +70,8 @@ func TestMigrateSCTP(t *testing.T) {
 -a --sctp-service 192.0.2.101:80 -r 198.51.100.13:8080 -m
 END`, 0, "")
 	s.Sysctl("lvs1", "vs/sloppy_sctp", "1") // with it, BPF could schedule an open association again
-	open, table := append(s.visit(vips[0], 20), s.visit(vips[1], 20)...), s.rules("lvs1")
+	open := append(s.visit(vips[0], 20), s.visit(vips[1], 20)...)
+	table := s.rules("lvs1")
 
 	c := s.gather(open, vips...)
 	s.migrate("", 0, "100:80 works (handshakes", "101:80 works (handshakes", "1 persistent client", "is on BPF")

@@ -115,7 +115,8 @@ func (s *site) start(node string, args ...string) (stop func(syscall.Signal)) {
 	log, err := os.CreateTemp(s.folder, "log")
 	s.check(err)
 	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	s.check(s.In(node, cmd.Start))
 	stop = func(signal syscall.Signal) {
 		_ = cmd.Process.Signal(signal)
@@ -123,7 +124,8 @@ func (s *site) start(node string, args ...string) (stop func(syscall.Signal)) {
 	}
 	s.Cleanup(func() {
 		stop(syscall.SIGTERM)
-		if text, _ := os.ReadFile(log.Name()); s.Failed() {
+		text, _ := os.ReadFile(log.Name())
+		if s.Failed() {
 			s.Logf("%s on %s:\n%s", args[:2], node, text[max(0, len(text)-1500):])
 		}
 		log.Close()

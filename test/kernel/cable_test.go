@@ -27,7 +27,8 @@ func (p *pair) join(t *testing.T) {
 	must.NoError(t, p.drover.run(func() error { tid = unix.Gettid(); return nil }))
 	must.NoError(t, p.kernel.run(func() error {
 		veth := netlink.NewVeth(netlink.LinkAttrs{Name: cable, TxQLen: -1})
-		veth.PeerName, veth.PeerNamespace = cable, netlink.NsPid(tid)
+		veth.PeerName = cable
+		veth.PeerNamespace = netlink.NsPid(tid)
 		return netlink.LinkAdd(veth)
 	}))
 	must.NoError(t, p.both(func(d *director) error {

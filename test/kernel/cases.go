@@ -27,7 +27,8 @@ func readCases(folder string) ([]testCase, error) {
 		}
 		c := testCase{name: strings.TrimSuffix(filepath.Base(file), ".txt")}
 		for line := range strings.Lines(string(text)) {
-			if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
+			line = strings.TrimSpace(line)
+			if line != "" && !strings.HasPrefix(line, "#") {
 				c.lines = append(c.lines, line)
 			}
 		}

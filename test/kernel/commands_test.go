@@ -26,7 +26,9 @@ func TestCommands(t *testing.T) {
 
 func (p *pair) makeUpCommands(t *testing.T) {
 	seed := seedOf(t)
-	begin, sequences, failures := time.Now(), 0, 0
+	begin := time.Now()
+	sequences := 0
+	failures := 0
 	for budget := budgetOf(t, searchTime(commandsTime)); failures < maxFailures && (!budget.over() || p.steps < leastSteps); sequences++ {
 		c := newCommander(seed + uint64(sequences))
 		var all []string

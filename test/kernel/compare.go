@@ -37,7 +37,8 @@ var scriptCrash = regexp.MustCompile(`(?m)^\S*ipvsadm-restore: line \d+: .*\n.*S
 // withoutShell returns a crash inside ipvsadm-restore as a crash of ipvsadm itself.
 func withoutShell(r result) result {
 	if scriptCrash.MatchString(r.Stderr) {
-		r.Stderr, r.Status = scriptCrash.ReplaceAllString(r.Stderr, ""), crashed
+		r.Stderr = scriptCrash.ReplaceAllString(r.Stderr, "")
+		r.Status = crashed
 	}
 	return r
 }

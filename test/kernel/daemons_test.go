@@ -59,7 +59,8 @@ func (p *pair) compareDaemons(t *testing.T) {
 
 // mixedFamilies: a daemon and a server of its service's other family exclude each other.
 func mixedFamilies(role string) []string {
-	start, stop := "--start-daemon "+role+" --mcast-interface front", "--stop-daemon "+role
+	start := "--start-daemon " + role + " --mcast-interface front"
+	stop := "--stop-daemon " + role
 	server := "-t 192.0.2.1:80 -r [2001:db8:2::1]:80"
 	return []string{
 		start, "-a " + server + " -i", "-A -t 192.0.2.1:80", "-a " + server + " -i", "-e " + server + " -i", "-d " + server,

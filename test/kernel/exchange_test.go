@@ -26,7 +26,8 @@ const (
 
 // exchange sends a packet to both directors and compares what comes out of them.
 func (p *pair) exchange(packet *packet) error {
-	p.kernel.seen, p.drover.seen = nil, nil
+	p.kernel.seen = nil
+	p.drover.seen = nil
 	if packet.each > 0 {
 		p.datagrams++
 		packet.id = p.datagrams % ownID
@@ -43,8 +44,10 @@ func (p *pair) exchange(packet *packet) error {
 				return err
 			}
 		}
-		if kernel, drover = p.kernel.seen, p.drover.seen; packet.noDF {
-			kernel, drover = received(kernel, packet.id), received(drover, packet.id)
+		kernel, drover = p.kernel.seen, p.drover.seen
+		if packet.noDF {
+			kernel = received(kernel, packet.id)
+			drover = received(drover, packet.id)
 		}
 		if sameFrames(kernel, drover) && (len(kernel) > 0 || wait == 0) || time.Now().After(deadline) {
 			break

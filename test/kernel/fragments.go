@@ -44,7 +44,8 @@ func cut(frame []byte, size int, id uint32) (frames [][]byte) {
 }
 
 func (f fragment) frame() []byte {
-	header, more := slices.Clone(f.header), uint16(0)
+	header := slices.Clone(f.header)
+	more := uint16(0)
 	if f.more {
 		more = 1
 	}
@@ -135,7 +136,8 @@ func joined(fragments []fragment) (data []byte) {
 		if f.offset != len(data) {
 			continue // a duplicate, or one behind a gap
 		}
-		if data = append(data, f.data...); !f.more {
+		data = append(data, f.data...)
+		if !f.more {
 			return data
 		}
 	}

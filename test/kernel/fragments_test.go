@@ -22,7 +22,8 @@ func TestReceived(t *testing.T) {
 			}
 			return all
 		}
-		whole, short := frames("nodf"), frames("fragments=1000:012")
+		whole := frames("nodf")
+		short := frames("fragments=1000:012")
 		short[2].frame = short[2].frame[:100]
 		for name, row := range map[string]struct{ sent, want []seen }{
 			"in order":       {frames("fragments=1000:012"), whole},

@@ -175,7 +175,8 @@ func dumped(t *testing.T, d *director, folder, file string) (string, bool) {
 	must.NoError(t, err)
 	defer log.Close()
 	cmd := exec.Command("stdbuf", "-oL", "keepalived", "-d", "-n", "-l", "-C", "-f", file, "-p", filepath.Join(folder, "pid"), "-c", filepath.Join(folder, "checkers"))
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	cmd.SysProcAttr = &unix.SysProcAttr{Setpgid: true}
 	must.NoError(t, d.run(cmd.Start))
 	defer func() {

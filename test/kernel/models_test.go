@@ -49,7 +49,8 @@ func TestModels(t *testing.T) {
 			if !strings.Contains(string(text), "virtual_server") { // keepalived has no checks to dump, and ends
 				continue
 			}
-			if compared++; compared%amount(5, 1) != 0 {
+			compared++
+			if compared%amount(5, 1) != 0 {
 				continue
 			}
 			if _, ok := compareModels(t, kernel, folder, filepath.Base(file), string(text)); !ok {
@@ -112,7 +113,8 @@ func compareModels(t *testing.T, d *director, folder, name, text string) (int, b
 	if !strings.HasPrefix(name, "made up") { // those have errors, by which keepalived loses its place: see TestDumps
 		compareDumps(t, dump, ownDump(t, file))
 	}
-	want, got := dumpFacts(dump), shownFacts(t, file)
+	want := dumpFacts(dump)
+	got := shownFacts(t, file)
 	for i := range min(len(want), len(got)) {
 		for _, d := range modelDifferences {
 			if want[i] == d.keepalived && strings.HasPrefix(got[i], d.drover) {
@@ -154,7 +156,8 @@ func opensBlock(lines []string) bool {
 		return true
 	}
 	for _, line := range lines[1:] {
-		if line = strings.TrimSpace(line); line != "" && line[0] != '!' && line[0] != '#' {
+		line = strings.TrimSpace(line)
+		if line != "" && line[0] != '!' && line[0] != '#' {
 			return line[0] == '{'
 		}
 	}

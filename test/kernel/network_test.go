@@ -72,7 +72,8 @@ func connect(t *testing.T, n *namespace, outside, inside string, mac net.Hardwar
 	tid := 0
 	must.NoError(t, n.run(func() error { tid = unix.Gettid(); return nil }))
 	veth := netlink.NewVeth(netlink.LinkAttrs{Name: outside, TxQLen: -1})
-	veth.PeerName, veth.PeerHardwareAddr = inside, mac
+	veth.PeerName = inside
+	veth.PeerHardwareAddr = mac
 	veth.PeerNamespace = netlink.NsPid(tid)
 	must.NoError(t, netlink.LinkAdd(veth))
 	l, err := netlink.LinkByName(outside)

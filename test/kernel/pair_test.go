@@ -133,7 +133,8 @@ func (p *pair) compare(s step) error {
 	if err != nil {
 		return err
 	}
-	switch kernel = withoutShell(kernel); kernel.Status {
+	kernel = withoutShell(kernel)
+	switch kernel.Status {
 	case unknown:
 		drover.Status = unknown
 	case crashed:

@@ -133,7 +133,8 @@ func (n *namespace) start(t *testing.T, program string, args ...string) {
 	t.Helper()
 	var said bytes.Buffer
 	cmd := exec.Command(program, args...)
-	cmd.Stdout, cmd.Stderr = &said, &said
+	cmd.Stdout = &said
+	cmd.Stderr = &said
 	must.NoError(t, n.run(cmd.Start))
 	t.Cleanup(func() {
 		_ = cmd.Process.Signal(unix.SIGTERM)
@@ -255,7 +256,8 @@ func settled(t *testing.T, directors ...*director) (texts [2]string) {
 	for begin := since; time.Since(begin) < waitTimeout && time.Since(since) < settleTime; time.Sleep(200 * time.Millisecond) {
 		for i, d := range directors {
 			if saved := d.saved(t); saved != texts[i] || saved == "" { // the table is empty while its director starts
-				texts[i], since = saved, time.Now()
+				texts[i] = saved
+				since = time.Now()
 			}
 		}
 	}

@@ -15,7 +15,8 @@ func received(frames []seen, id uint32) []seen {
 	all := reassembled(frames)
 	for i := range all {
 		all[i] = all[i].unwrapped().withoutQuote()
-		if frame := all[i].frame; !isIPv6(frame) && be.Uint32(frame[ethernetSize+4:]) == id<<16 && headerChecksum(frame[ethernetSize:]) == 0 {
+		frame := all[i].frame
+		if !isIPv6(frame) && be.Uint32(frame[ethernetSize+4:]) == id<<16 && headerChecksum(frame[ethernetSize:]) == 0 {
 			all[i].frame = fragment{header: frame[:ethernetSize+ipv4Size], id: ownID, data: frame[ethernetSize+ipv4Size:]}.frame()
 		}
 	}
@@ -28,7 +29,8 @@ func (s seen) unwrapped() seen {
 	if network == nil || !isDirectorsText(network.NetworkFlow().Src().String()) {
 		return s
 	}
-	protocol, inner := layers.IPProtocol(s.frame[ethernetSize+9]), network.LayerPayload()
+	protocol := layers.IPProtocol(s.frame[ethernetSize+9])
+	inner := network.LayerPayload()
 	if isIPv6(s.frame) {
 		protocol = layers.IPProtocol(s.frame[ethernetSize+6])
 	}

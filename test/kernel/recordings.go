@@ -31,7 +31,9 @@ func parseRun(line string) (r recordedRun, err error) {
 	if m == nil {
 		return r, fmt.Errorf("not a run of a scheduler: %q", line)
 	}
-	r.marked, r.flags, r.weights = m[2] != "", words("-s "+m[1], m[4]), strings.Split(m[3], ",")
+	r.marked = m[2] != ""
+	r.flags = words("-s "+m[1], m[4])
+	r.weights = strings.Split(m[3], ",")
 	if r.sources, err = parseAddresses(m[5]); err != nil {
 		return r, err
 	}
@@ -41,7 +43,8 @@ func parseRun(line string) (r recordedRun, err error) {
 	if r.vips, err = parseAddresses(m[7]); err != nil {
 		return r, err
 	}
-	r.closed, r.servers = m[8] == "closed", strings.Fields(m[9])
+	r.closed = m[8] == "closed"
+	r.servers = strings.Fields(m[9])
 	return r, nil
 }
 
@@ -63,7 +66,8 @@ func parseAddresses(text string) ([]netip.Addr, error) {
 
 // setUp returns the commands that make the service and its servers.
 func (r recordedRun) setUp() []string {
-	service, port := "-t "+r.vips[0].String()+":80", ":80"
+	service := "-t " + r.vips[0].String() + ":80"
+	port := ":80"
 	var all []string
 	if r.marked {
 		service, port = "-f PORT0", "" // a number that no case has had

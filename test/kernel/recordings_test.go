@@ -22,7 +22,9 @@ func (p *pair) repeatRuns(file string, d time.Duration) func(t *testing.T) {
 		text, err := os.ReadFile("testdata/recordings/" + file)
 		must.NoError(t, err)
 		all := strings.Split(strings.TrimSpace(string(text)), "\n")
-		begin, budget, repeated := time.Now(), budgetOf(t, searchTime(d)), 0
+		begin := time.Now()
+		budget := budgetOf(t, searchTime(d))
+		repeated := 0
 		for _, i := range rand.New(rand.NewPCG(seedOf(t), 3)).Perm(len(all)) {
 			if budget.over() && repeated >= leastRuns || t.Failed() {
 				break

@@ -153,14 +153,17 @@ func (p *pair) report(t *testing.T, c testCase, err error, try func([]string) er
 	if !errors.As(err, &found) {
 		t.Fatalf("%s: %v", c.name, err)
 	}
-	last, seen, enough := err, "not found again", budgetOf(t, shrinkTime)
+	last := err
+	seen := "not found again"
+	enough := budgetOf(t, shrinkTime)
 	c.lines = shrink(c.lines, trials, func(lines []string) bool {
 		if enough.over() {
 			return false
 		}
 		err := try(lines)
 		if errors.As(err, &found) {
-			last, seen = err, "found again"
+			last = err
+			seen = "found again"
 			return true
 		}
 		return false

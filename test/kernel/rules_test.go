@@ -48,7 +48,9 @@ func (r *rules) start() error {
 	}
 	write := os.NewFile(uintptr(pipe[1]), "stderr")
 	defer write.Close()
-	r.process.Stderr, r.stdout, r.stderr = write, bufio.NewReader(stdout), pipe[0]
+	r.process.Stderr = write
+	r.stdout = bufio.NewReader(stdout)
+	r.stderr = pipe[0]
 	if err := r.process.Start(); err != nil {
 		return fmt.Errorf("start ipvsadm -R: %w", err)
 	}

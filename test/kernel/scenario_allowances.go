@@ -204,7 +204,9 @@ func (m *moment) quorumFlaps() bool {
 		return false
 	}
 
-	switch before, after := m.told.hasQuorum(), m.keepalived.hasQuorum(); {
+	before := m.told.hasQuorum()
+	after := m.keepalived.hasQuorum()
+	switch {
 	case before == after:
 		return m.drover.quorumEvents() == ""
 	case after:

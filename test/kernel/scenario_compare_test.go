@@ -27,7 +27,8 @@ const (
 func (m *match) compare(moved []*player) {
 	routers := slices.ContainsFunc(moved, func(p *player) bool { return p.file.has(instanceBlock) })
 	changed := map[*player]int{} // the last round that showed something new
-	round, begin := settleRounds-1, time.Now()
+	round := settleRounds - 1
+	begin := time.Now()
 	if m.up {
 		m.awaitRound()
 	}
@@ -39,13 +40,15 @@ func (m *match) compare(moved []*player) {
 		if m.up && slices.ContainsFunc(moved, func(p *player) bool { return round > settleRounds && p.stillRounds() > 0 }) {
 			m.rivals[1].instances() // Drover's pools can lag behind its checks, and its status waits for them
 		}
-		keepalived, drover := m.rivals[0].observe(len(m.players), routers), m.rivals[1].observe(len(m.players), routers)
+		keepalived := m.rivals[0].observe(len(m.players), routers)
+		drover := m.rivals[1].observe(len(m.players), routers)
 		settled = true
 		for _, p := range moved {
 			if round == settleRounds || !maps.Equal(p.keepalived, keepalived[p.n]) || !maps.Equal(p.drover, drover[p.n]) {
 				changed[p] = round
 			}
-			p.keepalived, p.drover = keepalived[p.n], drover[p.n]
+			p.keepalived = keepalived[p.n]
+			p.drover = drover[p.n]
 			p.ruling = p.rule()
 			settled = settled && round-changed[p] >= p.stillRounds()
 		}

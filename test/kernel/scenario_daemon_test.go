@@ -151,7 +151,9 @@ func (r *rival) load(drafts []draft) {
 	log, err := os.OpenFile(r.path("log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	must.NoError(r.t, err)
 	defer log.Close()
-	cmd.Stdout, cmd.Stderr, cmd.Env = log, log, append(os.Environ(), "TMPDIR="+r.folder, "STATE_DIRECTORY="+r.folder)
+	cmd.Stdout = log
+	cmd.Stderr = log
+	cmd.Env = append(os.Environ(), "TMPDIR="+r.folder, "STATE_DIRECTORY="+r.folder)
 	cmd.SysProcAttr = &unix.SysProcAttr{Setpgid: true}
 	if r.daemon == nil {
 		r.empty(r.t)
@@ -160,7 +162,9 @@ func (r *rival) load(drafts []draft) {
 	// The real servers must answer, and the test must look, even while checks fill the machine.
 	must.NoError(r.t, unix.Setpriority(unix.PRIO_PGRP, cmd.Process.Pid, 10))
 	ended := make(chan struct{})
-	r.daemon, r.ended, r.client = cmd, ended, nil
+	r.daemon = cmd
+	r.ended = ended
+	r.client = nil
 	go func() {
 		_ = cmd.Wait() // the log says why it has ended
 		close(ended)

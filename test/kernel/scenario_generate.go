@@ -123,7 +123,8 @@ func generateScenarios(seed uint64, count, steps int) (all []scenario) {
 
 // limitHysteresis keeps the hysteresis below the quorum, and so the quorum above 0. Otherwise no step could be compared.
 func (w *writer) limitHysteresis() {
-	if i := slices.IndexFunc(w.draft, func(e entry) bool { return e.lines == "weight 0" }); i >= 0 && w.draft.has("real_server") && w.draft.totalWeight() == 0 {
+	i := slices.IndexFunc(w.draft, func(e entry) bool { return e.lines == "weight 0" })
+	if i >= 0 && w.draft.has("real_server") && w.draft.totalWeight() == 0 {
 		w.edit("set " + w.draft[i].block + ": weight 1")
 	}
 	if i := slices.IndexFunc(w.draft, func(e entry) bool { return strings.Contains(e.lines, "hysteresis") }); i >= 0 && w.draft.hysteresisTooLarge() {
@@ -156,7 +157,8 @@ func (w *writer) edit(line string) bool {
 	if len(after) == len(w.draft) && !slices.ContainsFunc(after, func(e entry) bool { return !slices.Contains(w.draft, e) }) {
 		return false
 	}
-	w.lines, w.draft = append(w.lines, line), after
+	w.lines = append(w.lines, line)
+	w.draft = after
 	return true
 }
 
@@ -207,7 +209,8 @@ func (w *writer) virtualServer() {
 	w.offer(head, 15, "inhibit_on_failure")
 	w.offer(head, 80, recorded("VS", "quorum_up", "quorum_down")...)
 	for n := 1; n <= len(poolServers); n++ {
-		block, name := head+within+serverBlock(n), fmt.Sprintf("%d-${ID}", n)
+		block := head + within + serverBlock(n)
+		name := fmt.Sprintf("%d-${ID}", n)
 		w.offer(block, 100, each("weight %s", "1|1|2|2|3|0")...)
 		w.offer(block, 20, "inhibit_on_failure")
 		w.offer(block, 10, each("uthreshold %s", "100|200; lthreshold 50")...)

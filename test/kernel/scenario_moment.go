@@ -62,7 +62,8 @@ func (m *moment) rule() (r ruling) {
 		if i < 0 {
 			r.unlisted = append(r.unlisted, key)
 		} else if !slices.Contains(r.entries, allowances[i].entry) {
-			r.entries, r.parted = append(r.entries, allowances[i].entry), r.parted || allowances[i].lasts
+			r.entries = append(r.entries, allowances[i].entry)
+			r.parted = r.parted || allowances[i].lasts
 		}
 	}
 	return r

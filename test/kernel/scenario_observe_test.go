@@ -85,7 +85,8 @@ func (r *rival) readFIFO() {
 	must.NoError(r.t, err)
 	for line := range strings.Lines(string(buffer[:size])) {
 		n, line := scenarioOf(line)
-		words, object := strings.Fields(line), 2
+		words := strings.Fields(line)
+		object := 2
 		if words[0] == "RS" || strings.HasPrefix(line, "VS FWM") {
 			object = len(words) - 1
 		}

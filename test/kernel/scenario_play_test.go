@@ -47,7 +47,8 @@ func (p *player) next() string {
 }
 
 func (p *player) take() string {
-	p.history, p.left = append(p.history, p.left[0]), p.left[1:]
+	p.history = append(p.history, p.left[0])
+	p.left = p.left[1:]
 	return p.step()
 }
 

@@ -42,7 +42,8 @@ func quietRestart(m *moment, key string) bool {
 		return false
 	}
 	object := m.fifoKey(key)
-	ours, theirs := m.drover[object], lastEvent(m.keepalived[object])
+	ours := m.drover[object]
+	theirs := lastEvent(m.keepalived[object])
 	if firstWord(key) == "calls" && len(events(m.drover[key])) != len(events(ours)) {
 		return false
 	}
@@ -94,7 +95,9 @@ func (m *moment) withinHysteresis() bool {
 			weights[serverOf(key)], _ = strconv.Atoi(firstWord(rest)) // ipvsadm prints a number
 		}
 	}
-	sum, quorum, hysteresis := 0, m.file.quorum(), m.file.sum("hysteresis")
+	sum := 0
+	quorum := m.file.quorum()
+	hysteresis := m.file.sum("hysteresis")
 	for _, weight := range weights {
 		sum += weight
 	}

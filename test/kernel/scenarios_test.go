@@ -61,7 +61,8 @@ func compareScenarios(t *testing.T, kernel, drover *director) {
 	defer datapath.KeepOpen()() // opening the table for each look takes longer than a round of checks
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	t.Setenv("GOMAXPROCS", "1") // threads that wake each other are dear under emulation
-	r, begin := &referee{kernel: kernel, drover: drover, kinds: map[string]int{}, allowed: map[string]int{}}, time.Now()
+	r := &referee{kernel: kernel, drover: drover, kinds: map[string]int{}, allowed: map[string]int{}}
+	begin := time.Now()
 	if *soak && *freshSteps == 0 {
 		*freshSteps = 5000
 	}
@@ -107,7 +108,8 @@ func (r *referee) playFresh(t *testing.T) {
 		}
 		for i, s := range stories {
 			if s.parted != nil {
-				s.writer.lines, s.writer.draft = s.parted.sequel(), s.parted.file
+				s.writer.lines = s.parted.sequel()
+				s.writer.draft = s.parted.file
 			}
 			stories[i].scenario = s.writer.follow(seed, scenarioSteps)
 		}

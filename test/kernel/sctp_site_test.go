@@ -61,7 +61,8 @@ func newSCTPSite(t *testing.T) *sctpSite {
 		lines[n] = append(lines[n], fmt.Sprintf(format, args...))
 	}
 	for i, ends := range [][2]int{{0, 1}, {1, 2}, {1, 3}, {0, 2}, {0, 3}} {
-		network, tid := i+1, 0
+		network := i + 1
+		tid := 0
 		must.NoError(t, order[ends[1]].run(func() error { tid = unix.Gettid(); return nil }))
 		add(order[ends[0]], "link add net%d type veth peer name net%[1]d netns %d", network, tid)
 		for host, end := range ends {

@@ -29,7 +29,8 @@ func TestSCTP(t *testing.T) {
 	kernel := newSCTPSite(t)
 	want := kernel.associate(t, func(rules string) string { return kernel.director.in(t, rules, "ipvsadm", "-R") })
 
-	drover, kept := newSCTPSite(t), &keptTable{}
+	drover := newSCTPSite(t)
+	kept := &keptTable{}
 	must.NoError(t, drover.director.run(func() error {
 		_, err := datapath.Load(datapath.Options{Interfaces: []string{"net1", "net2", "net3"}, Connections: 1024, Hook: "tc"})
 		return err
@@ -80,9 +81,12 @@ func (s *sctpSite) associate(t *testing.T, restore func(rules string) string) (s
 // useService opens three associations from the ports at first and after, uses them, and closes them.
 func (s *sctpSite) useService(t *testing.T, restore func(string) string, f sctpFamily, method string, first uint16) (saw []string) {
 	t.Helper()
-	vip, from, serverPort := netip.AddrPortFrom(f.vip(), sctpPort), f.directClient(), uint16(sctpPort)
+	vip := netip.AddrPortFrom(f.vip(), sctpPort)
+	from := f.directClient()
+	serverPort := uint16(sctpPort)
 	if method == "-m" {
-		from, serverPort = f.at(1, 1), sctpServerPort
+		from = f.at(1, 1)
+		serverPort = sctpServerPort
 	}
 	rules := fmt.Sprintf("-C\n-A --sctp-service %s -s rr\n", vip)
 	for i := range s.servers {
@@ -96,14 +100,16 @@ func (s *sctpSite) useService(t *testing.T, restore func(string) string, f sctpF
 		if port == first {
 			size = 64 << 10 // full packets, which are too large for the tunnel at first
 		}
-		open, saw = append(open, c), append(saw, fmt.Sprintf("port %d reaches server %c", port, echo(t, c, size)))
+		open = append(open, c)
+		saw = append(saw, fmt.Sprintf("port %d reaches server %c", port, echo(t, c, size)))
 	}
 	list := func(state string) {
 		var entries []string
 		must.Eventually(t, fmt.Sprintf("three associations in %s, by %s to %s", state, method, vip), func() bool {
 			entries = nil
 			for line := range strings.Lines(restore("-Lnc\n")) {
-				if w := strings.Fields(line); len(w) == 6 && w[2] == state && strings.Contains(w[3], fmt.Sprint(":", first/10)) {
+				w := strings.Fields(line)
+				if len(w) == 6 && w[2] == state && strings.Contains(w[3], fmt.Sprint(":", first/10)) {
 					entries = append(entries, strings.Join(slices.Delete(w, 1, 2), " ")) // without the timer
 				}
 			}
@@ -129,7 +135,8 @@ func (s *sctpSite) useService(t *testing.T, restore func(string) string, f sctpF
 func echo(t *testing.T, c net.Conn, size int) byte {
 	t.Helper()
 	must.NoError(t, c.SetDeadline(time.Now().Add(waitTimeout)))
-	sent, got := lab.Pattern(0, size), make([]byte, 1+size)
+	sent := lab.Pattern(0, size)
+	got := make([]byte, 1+size)
 	_, err := io.ReadFull(c, got[:1])
 	must.NoError(t, err)
 	written := make(chan error, 1)

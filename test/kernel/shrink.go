@@ -12,7 +12,8 @@ func shrink(lines []string, trials int, fails func([]string) bool) []string {
 			rest := slices.Concat(lines[:from], lines[to:])
 			trials--
 			if len(rest) > 0 && fails(rest) {
-				lines, shorter = rest, true
+				lines = rest
+				shorter = true
 			} else {
 				from = to
 			}
@@ -34,7 +35,8 @@ func shrinkAtOnce(lines []string, differs func([][]string) []bool) []string {
 		var trials [][]string
 		for i, line := range lines[:len(lines)-1] {
 			if !startsOrEnds(line) {
-				candidates, trials = append(candidates, i), append(trials, without(lines, i))
+				candidates = append(candidates, i)
+				trials = append(trials, without(lines, i))
 			}
 		}
 		var together [][]string

@@ -37,7 +37,8 @@ func sizes(seed uint64) []string {
 	s := &sizer{trafficker: t, mtu: map[string]int{"front": linkMTU, "back": linkMTU}}
 	t.name()
 	ways := sizedWays[seed%uint64(len(sizedWays))] // a few cases have each kind
-	w, far := ways[c.IntN(len(ways))], *t
+	w := ways[c.IntN(len(ways))]
+	far := *t
 	if strings.HasPrefix(w.options, "-i") {
 		far.v6 = t.v6 != c.chance(25)
 		s.overhead = ipSize(far.v6) + w.between
@@ -70,7 +71,8 @@ func (s *sizer) narrow() {
 
 // converse opens a connection and sends data on it. Of TCP it adds another one, whose segments come in disorder.
 func (s *sizer) converse(answered bool) {
-	client, flags := s.client(), "-"
+	client := s.client()
+	flags := "-"
 	switch s.protocol {
 	case "tcp":
 		flags = "PA"
@@ -125,12 +127,14 @@ func disordered[T any](r *rand.Rand, packets []T) []T {
 // sendSized sends a datagram of about the size that fits the way out, or a larger one in fragments. Unless it is for an open
 // connection, no fragment is lost: ip_vs schedules a whole datagram, and Drover its first fragment.
 func (s *sizer) sendSized(direction, client, flags string, open bool) {
-	in, out := s.mtu["front"], s.mtu["back"]-s.overhead
+	in := s.mtu["front"]
+	out := s.mtu["back"] - s.overhead
 	if direction == "<" {
 		in, out = s.mtu["back"], s.mtu["front"]
 	}
 	around := []int{out - 1, out, out + 1, out + 8, in, out + s.overhead}
-	size, options := min(s.padded(around[s.IntN(len(around))]), s.padded(in+1)-s.padded(1)), ""
+	size := min(s.padded(around[s.IntN(len(around))]), s.padded(in+1)-s.padded(1))
+	options := ""
 	switch {
 	case s.chance(35):
 		header := ipSize(s.v6)
@@ -140,7 +144,8 @@ func (s *sizer) sendSized(direction, client, flags string, open bool) {
 		each := (size - header) &^ 7
 		data := s.padded(each + 1 + s.IntN(3*each))
 		order := s.order((data+each-1)/each, open && header+each <= out)
-		size, options = ipSize(s.v6)+data, fmt.Sprintf(" fragments=%d:%s", each, order)
+		size = ipSize(s.v6) + data
+		options = fmt.Sprintf(" fragments=%d:%s", each, order)
 	case !s.v6 && s.chance(50):
 		options = " nodf"
 	}

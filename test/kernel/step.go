@@ -127,7 +127,8 @@ func parseCommand(text string) (s step, err error) {
 	if len(words) == 0 {
 		return s, fmt.Errorf("no program in %q", text)
 	}
-	s.program, s.args = words[0], words[1:]
+	s.program = words[0]
+	s.args = words[1:]
 	return s, nil
 }
 
@@ -145,7 +146,8 @@ func parsePacket(text string) (p packet, err error) {
 	} else if len(fields) != 5 {
 		return p, fmt.Errorf("packet %q: expected protocol, client, VIP, flags, bytes of payload", text)
 	}
-	p.protocol, p.flags = fields[0], strings.Trim(fields[3], "-")
+	p.protocol = fields[0]
+	p.flags = strings.Trim(fields[3], "-")
 	if p.client, err = netip.ParseAddrPort(fields[1]); err != nil {
 		return p, err
 	}

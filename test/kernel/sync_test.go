@@ -43,16 +43,23 @@ func syncedConnections() []lvs.SyncedConnection {
 	to := netip.MustParseAddrPort
 	tcp := lvs.SyncedConnection{Protocol: lvs.TCP, State: lvs.StateEstablished, Timeout: 900 * time.Second}
 	with := func(c lvs.SyncedConnection, how lvs.Forwarding, client, virtual, server string) lvs.SyncedConnection {
-		c.Forwarding, c.Client, c.Virtual, c.Destination = how, to(client), to(virtual), to(server)
+		c.Forwarding = how
+		c.Client = to(client)
+		c.Virtual = to(virtual)
+		c.Destination = to(server)
 		c.NoOutput = how != lvs.Masquerade
 		return c
 	}
 	marked, marked6 := tcp, tcp
-	marked.Mark, marked6.Mark = 5, 6
+	marked.Mark = 5
+	marked6.Mark = 6
 	udp := lvs.SyncedConnection{Protocol: lvs.UDP, Timeout: 300 * time.Second}
 	template := lvs.SyncedConnection{Protocol: lvs.TCP, Template: true, State: 1, Timeout: 100 * time.Second}
 	markTemplate, markTemplate6 := template, template
-	markTemplate.Protocol, markTemplate.Mark, markTemplate6.Protocol, markTemplate6.Mark = 0, 5, 0, 6
+	markTemplate.Protocol = 0
+	markTemplate.Mark = 5
+	markTemplate6.Protocol = 0
+	markTemplate6.Mark = 6
 	return []lvs.SyncedConnection{
 		with(tcp, lvs.Masquerade, "203.0.113.5:1001", "192.0.2.1:80", "198.51.100.1:8080"),
 		with(tcp, lvs.DirectRoute, "203.0.113.5:1002", "192.0.2.1:81", "198.51.100.2:81"),
@@ -110,7 +117,8 @@ func (t *syncedTable) texts() []string {
 // syncWithKernel returns ip_vs and a daemon of ours, which has the other role, on one link.
 func syncWithKernel(t *testing.T, role lvs.SyncRole, table connsync.Table, version0 bool) *director {
 	t.Helper()
-	kernel, ours := newKernel(t), newNamespace(t)
+	kernel := newKernel(t)
+	ours := newNamespace(t)
 	var other netns.NsHandle
 	must.NoError(t, ours.run(func() (err error) { other, err = netns.Get(); return err }))
 	t.Cleanup(func() { other.Close() })
@@ -215,7 +223,8 @@ add rule inet marks pre ip6 daddr 2001:db8:9::1 tcp dport 90 meta mark set 6
 		}
 		p := packet{protocol: strings.ToLower(c.Protocol.String()), client: c.Client, vip: c.Virtual}
 		for i := range 8 {
-			if p.flags = "A"; i == 0 {
+			p.flags = "A"
+			if i == 0 {
 				p.flags = "S"
 			}
 			must.NoError(t, kernel.send(&p))

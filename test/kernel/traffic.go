@@ -63,7 +63,8 @@ func (t *trafficker) name() {
 func (t *trafficker) set() {
 	if t.chance(15) {
 		t.lines = append(t.lines, "mark PORT0 "+t.protocol+" "+t.vip)
-		t.service, t.marked = "-f PORT0", true
+		t.service = "-f PORT0"
+		t.marked = true
 		if t.v6 {
 			t.service += " -6"
 		}

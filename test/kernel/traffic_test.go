@@ -43,7 +43,10 @@ var sizedCases = flag.Int("sized-cases", 0, "compare at least this many generate
 
 // makeUpSizes compares what becomes of packets around each MTU, and of those that come in disorder.
 func (p *pair) makeUpSizes(t *testing.T) {
-	seed, begin, cases, failures := seedOf(t), time.Now(), 0, 0
+	seed := seedOf(t)
+	begin := time.Now()
+	cases := 0
+	failures := 0
 	for ; cases < max(*sizedCases, amount(24, 100)) && failures < maxFailures; cases++ {
 		c := testCase{caseName("sizes", seed+uint64(cases)), sizes(seed + uint64(cases))}
 		if err := p.trafficAlone(c.lines); err != nil && p.comesAgain(t, c, p.lasted, err, p.trafficAlone) {
@@ -57,11 +60,14 @@ func (p *pair) makeUpSizes(t *testing.T) {
 
 func (p *pair) makeUpTraffic(t *testing.T) {
 	seed := seedOf(t)
-	begin, cases, failures := time.Now(), 0, 0
+	begin := time.Now()
+	cases := 0
+	failures := 0
 	least := amount(2*leastSteps, *soakSteps)
 	for budget := budgetOf(t, trafficTime); failures < maxFailures && (!budget.over() || p.steps < least); {
 		must.NoError(t, p.flush())
-		bases, lasted := map[int]testCase{}, map[int]time.Duration{}
+		bases := map[int]testCase{}
+		lasted := map[int]time.Duration{}
 		for len(bases) < batch && failures < maxFailures {
 			c := testCase{caseName("traffic", seed+uint64(cases)), traffic(seed + uint64(cases))}
 			cases++
@@ -113,7 +119,8 @@ func (p *pair) trafficAlone(all []string) error {
 
 // converse runs the steps of a case with ports from base on, and compares its servers and connections.
 func (p *pair) converse(base int, all []string) error {
-	begin, used := time.Now(), usedFlows{}
+	begin := time.Now()
+	used := usedFlows{}
 	err := p.each(base, all, func(s step) error {
 		if form := strings.Join(s.args, " "); strings.HasPrefix(form, servicesForm) {
 			p.steps++
@@ -149,7 +156,8 @@ func (p *pair) checkThresholds(base int) error {
 		if n, _ := fmt.Sscanf(strings.TrimSpace(line), "-> %s %d %d %d %d", &server, &upper, &lower, &active, &inactive); n < 5 {
 			continue // a service
 		}
-		if total := active + inactive; total == upper-1 && (lower > 0 && total >= lower || lower == 0 && 4*total >= 3*upper) {
+		total := active + inactive
+		if total == upper-1 && (lower > 0 && total >= lower || lower == 0 && 4*total >= 3*upper) {
 			return errCountedTwice
 		}
 	}
@@ -206,7 +214,9 @@ func (p *pair) sameConnections(keep func(line string) bool, apart, least int) er
 
 // namesPort returns a function that reports whether a line names a port of a case.
 func namesPort(base int) func(line string) bool {
-	mark, service, server := fmt.Sprintf("FWM  %d ", base), fmt.Sprintf(":%d ", base), fmt.Sprintf(":%d ", base+2)
+	mark := fmt.Sprintf("FWM  %d ", base)
+	service := fmt.Sprintf(":%d ", base)
+	server := fmt.Sprintf(":%d ", base+2)
 	return func(line string) bool {
 		return strings.HasPrefix(line, mark) || strings.Contains(line, service) || strings.Contains(line, server)
 	}
@@ -239,7 +249,8 @@ func (p *pair) compareServices(base int, form string) error {
 		if err != nil {
 			return err
 		}
-		want, got := withoutDirect(ofCase(kernel.Stdout, base), form, port), withoutDirect(ofCase(drover.Stdout, base), form, port)
+		want := withoutDirect(ofCase(kernel.Stdout, base), form, port)
+		got := withoutDirect(ofCase(drover.Stdout, base), form, port)
 		if slices.Equal(want, got) {
 			return nil
 		}

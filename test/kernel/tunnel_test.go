@@ -59,7 +59,8 @@ func TestTunnels(t *testing.T) {
 // checkUpload sends full segments, so the client has to learn the tunnel's MTU from the director first.
 func checkUpload(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr) {
 	t.Helper()
-	data, file := lab.Pattern(0, 1<<20), filepath.Join(t.TempDir(), "upload")
+	data := lab.Pattern(0, 1<<20)
+	file := filepath.Join(t.TempDir(), "upload")
 	must.NoError(t, os.WriteFile(file, data, 0o600))
 	url := "http://" + netip.AddrPortFrom(vip, 80).String() + "/"
 	got := run(ctx, t, cluster, lab.Client, "curl", "-sS", "-g", "--noproxy", "*", "--max-time", "60", "--data-binary", "@"+file, url)

@@ -43,10 +43,12 @@ func TestBench(t *testing.T) {
 		ask(t, s, 3, page.path, 2) // starts Apache's workers and fills the caches
 		for range options.Rounds {
 			for i := range speeds {
-				before, seconds := cpuSeconds(t, s), options.Scale(4)
+				before := cpuSeconds(t, s)
+				seconds := options.Scale(4)
 				speed, bad := ask(t, s, i+1, page.path, seconds)
 				busy[i] = append(busy[i], 100*(cpuSeconds(t, s)-before)/float64(seconds))
-				speeds[i], failed[i] = append(speeds[i], speed), failed[i]+bad
+				speeds[i] = append(speeds[i], speed)
+				failed[i] = failed[i] + bad
 			}
 		}
 		for i, speed := range speeds {
@@ -69,7 +71,8 @@ func ask(t *testing.T, s lamp.Site, servers int, path string, seconds int) (spee
 	}
 	var out strings.Builder
 	wrk := exec.CommandContext(t.Context(), "wrk", "-t1", "-c12", fmt.Sprintf("-d%ds", seconds), "-H", "Connection: close", "http://192.0.2.100"+path)
-	wrk.Stdout, wrk.Stderr = &out, os.Stderr
+	wrk.Stdout = &out
+	wrk.Stderr = os.Stderr
 	must.NoError(t, s.Start(lab.Client, wrk))
 	must.NoError(t, wrk.Wait())
 	speed, failed, err := benchhttp.ReadWrk(out.String())

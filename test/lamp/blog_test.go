@@ -30,7 +30,8 @@ type author struct {
 
 // installBlog fills in WordPress's installer, and returns the administrator's password.
 func installBlog(t *testing.T, s lamp.Site) (password string) {
-	a, password := author{t, s, s.Browser(), lamp.Blog}, rand.Text()
+	a := author{t, s, s.Browser(), lamp.Blog}
+	password = rand.Text()
 	a.expect(a.post("/wp-admin/install.php?step=2", url.Values{
 		"weblog_title": {"Sheep"}, "user_name": {"shepherd"}, "admin_email": {"shepherd@example.test"},
 		"admin_password": {password}, "admin_password2": {password},

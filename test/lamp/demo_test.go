@@ -90,7 +90,8 @@ func labCommands(t *testing.T, name string) {
 	} {
 		words := strings.Fields(row.args)
 		cmd := exec.Command(program, append([]string{"lab", words[0], "--name", name}, words[1:]...)...)
-		if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != row.status || !strings.Contains(string(out), row.want) {
+		out, err := cmd.CombinedOutput()
+		if cmd.ProcessState.ExitCode() != row.status || !strings.Contains(string(out), row.want) {
 			t.Errorf("lab %s: %v, want status %d and %q:\n%s", row.args, err, row.status, row.want, out)
 		}
 	}

@@ -40,10 +40,13 @@ func whileVisited(t *testing.T, s lamp.Site, node, commands string) string {
 	ctx, stop := context.WithCancel(t.Context())
 	var visiting sync.WaitGroup
 	var failures []string
-	prefix, rows, slowest := time.Now().UnixNano(), 0, time.Duration(0)
+	prefix := time.Now().UnixNano()
+	rows := 0
+	slowest := time.Duration(0)
 	visiting.Go(func() {
 		for b, ticks := s.Browser(), time.Tick(50*time.Millisecond); ctx.Err() == nil; <-ticks {
-			began, id := time.Now(), fmt.Sprintf("%d-%d", prefix, rows+len(failures))
+			began := time.Now()
+			id := fmt.Sprintf("%d-%d", prefix, rows+len(failures))
 			if _, err := b.Get(t.Context(), vipURL+"/visit.php?id="+id); err != nil {
 				failures = append(failures, fmt.Sprintf("%s: %v", began.Format("15:04:05.000"), err))
 			} else {

@@ -94,7 +94,8 @@ func growServer(t *testing.T, s lamp.Site) {
 		"admin_password": {"correct horse battery"}, "admin_password2": {"correct horse battery"},
 	}), "Success!")
 	a.logIn("correct horse battery").savePermalinks()
-	oldPost, oldPicture := a.publish("From one server"), a.addPicture("old.png", randomPicture(t))
+	oldPost := a.publish("From one server")
+	oldPicture := a.addPicture("old.png", randomPicture(t))
 
 	run(t, s, "rs3", "echo mine >/var/www/html/notes.txt")
 	out, err := tryDeploy(t, s, twoCommands("--app existing", 3))

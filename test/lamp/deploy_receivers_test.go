@@ -50,13 +50,15 @@ func listenAtOwner(t *testing.T, s lamp.Site, port string) (l net.Listener) {
 
 // startReceivers serves the web hook /hook on port 80.
 func startReceivers(t *testing.T, s lamp.Site) *inbox {
-	in, l := new(inbox), listenAtOwner(t, s, "80")
+	in := new(inbox)
+	l := listenAtOwner(t, s, "80")
 	go func() { _ = http.Serve(l, in) }()
 	return in
 }
 
 func (in *inbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if body, _ := io.ReadAll(r.Body); r.URL.Path == "/hook" {
+	body, _ := io.ReadAll(r.Body)
+	if r.URL.Path == "/hook" {
 		in.add("hook", body)
 	} else {
 		http.NotFound(w, r)
@@ -79,7 +81,9 @@ func (in *inbox) serveTLS(t *testing.T, s lamp.Site, user, password string) {
 	pem := []byte(trustName(t, s, ownerAddress, "smtp.example.org chat.example.org"))
 	certificate, err := tls.X509KeyPair(pem, pem)
 	must.NoError(t, err)
-	config, web, mail := &tls.Config{Certificates: []tls.Certificate{certificate}}, listenAtOwner(t, s, "443"), listenAtOwner(t, s, "587")
+	config := &tls.Config{Certificates: []tls.Certificate{certificate}}
+	web := listenAtOwner(t, s, "443")
+	mail := listenAtOwner(t, s, "587")
 	go func() { _ = http.Serve(tls.NewListener(web, config), in) }()
 	go func() {
 		for c, err := mail.Accept(); err == nil; c, err = mail.Accept() {
@@ -90,7 +94,9 @@ func (in *inbox) serveTLS(t *testing.T, s lamp.Site, user, password string) {
 
 func (in *inbox) takeMail(c net.Conn, config *tls.Config, login string) {
 	defer c.Close()
-	text, offer, known := textproto.NewConn(c), "STARTTLS", false
+	text := textproto.NewConn(c)
+	offer := "STARTTLS"
+	known := false
 	say := func(line string) { _ = text.PrintfLine("%s", line) }
 	say("220 relay")
 	for line, err := text.ReadLine(); err == nil; line, err = text.ReadLine() {
@@ -99,7 +105,8 @@ func (in *inbox) takeMail(c net.Conn, config *tls.Config, login string) {
 			say("250-relay\r\n250 " + offer)
 		case line == "STARTTLS":
 			say("220 go on")
-			text, offer = textproto.NewConn(tls.Server(c, config)), "AUTH PLAIN"
+			text = textproto.NewConn(tls.Server(c, config))
+			offer = "AUTH PLAIN"
 		case line == offer+" "+login:
 			known = true
 			say("235 welcome")

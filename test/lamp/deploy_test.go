@@ -83,7 +83,8 @@ func bareMachines(t *testing.T, name string, servers int, release debian.Release
 
 // only returns a view of the lab in which the first n machines are all the servers.
 func only(s lamp.Site, n int) lamp.Site {
-	view, machines := *s.Lab, *s.Config.LAMP
+	view := *s.Lab
+	machines := *s.Config.LAMP
 	machines.Servers, view.Config.LAMP = n, &machines
 	return lamp.Site{Lab: &view}
 }

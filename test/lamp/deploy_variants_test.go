@@ -18,7 +18,8 @@ import (
 
 // trusting returns a browser that connects to the VIP, and trusts the certificate in a machine's file.
 func trusting(t *testing.T, s lamp.Site, node, path string) lamp.Browser {
-	roots, b := x509.NewCertPool(), s.Browser()
+	roots := x509.NewCertPool()
+	b := s.Browser()
 	roots.AppendCertsFromPEM([]byte(run(t, s, node, "cat "+path)))
 	b.Trust(roots)
 	return b
@@ -60,7 +61,8 @@ func useSecureBlog(t *testing.T, s lamp.Site) {
 	expectOnlyRedirects(t, s)
 	a := logInToDeployed(t, s, trusting(t, s, "rs1", "/etc/drover/site.pem"), secureBlog)
 	for from, to := range map[string]string{lamp.Blog + "/a%20b?p=1": secureBlog + "/a%20b?p=1", secureBlog + "/wp-admin": secureBlog + "/wp-admin/"} {
-		if got := a.checked(a.browser.Get(t.Context(), from)).Header.Get("Location"); got != to && secureBlog+got != to {
+		got := a.checked(a.browser.Get(t.Context(), from)).Header.Get("Location")
+		if got != to && secureBlog+got != to {
 			t.Errorf("%s leads to %q, want %s", from, got, to)
 		}
 	}

@@ -105,7 +105,8 @@ func startPosting(t *testing.T, s lamp.Site) *posters {
 func (p *posters) visit(client *http.Client, title string, onlyReads bool) {
 	p.mu.RLock()
 	defer p.mu.RUnlock()
-	began, answer := time.Now(), ""
+	began := time.Now()
+	answer := ""
 	if onlyReads {
 		answer = bodyOf(client.Get(vipURL + "/"))
 	} else {
@@ -113,7 +114,8 @@ func (p *posters) visit(client *http.Client, title string, onlyReads bool) {
 	}
 	p.results.Lock()
 	defer p.results.Unlock()
-	if p.requests++; answer == "posted" {
+	p.requests++
+	if answer == "posted" {
 		p.posted = append(p.posted, title)
 	} else if !onlyReads || !strings.Contains(answer, "Hello world!") {
 		p.failures = append(p.failures, fmt.Sprintf("%s to %s: %.200s", began.Format(time.StampMilli), time.Now().Format(time.StampMilli), answer))
@@ -124,7 +126,8 @@ func (p *posters) visit(client *http.Client, title string, onlyReads bool) {
 func (p *posters) takeFailures() (failures []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	failures, p.failures = p.failures, nil
+	failures = p.failures
+	p.failures = nil
 	return failures
 }
 
@@ -139,7 +142,8 @@ func (p *posters) expectNoFailure(during string) {
 func (p *posters) expectNothingLost(nodes ...string) {
 	p.t.Helper()
 	p.results.Lock()
-	posted, requests := slices.Clone(p.posted), p.requests
+	posted := slices.Clone(p.posted)
+	requests := p.requests
 	p.results.Unlock()
 	p.t.Logf("%d requests and %d posts so far", requests, len(posted))
 	for _, node := range nodes {
@@ -147,7 +151,8 @@ func (p *posters) expectNothingLost(nodes ...string) {
 			must.NoError(p.t, lamp.Await(p.t.Context(), func() error {
 				stored := slices.Sorted(strings.FieldsSeq(run(p.t, p.site, node, list)))
 				for _, title := range posted {
-					if _, found := slices.BinarySearch(stored, title); !found && (i == 0 || strings.HasSuffix(title, "1")) {
+					_, found := slices.BinarySearch(stored, title)
+					if !found && (i == 0 || strings.HasSuffix(title, "1")) {
 						return fmt.Errorf("%s on %s lacks %s", list, node, title)
 					}
 				}

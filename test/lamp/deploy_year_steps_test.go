@@ -60,13 +60,16 @@ func (y *year) editSettings() {
 
 // edit may also do what a later edit can't take back.
 func (y *year) edit() {
-	switch y.editSettings(); y.random.IntN(6) {
+	y.editSettings()
+	switch y.random.IntN(6) {
 	case 0:
 		y.packages = append(y.packages, pick(y, "bcmath", "gmp"))
 		y.lines["install"] = "install php-" + y.packages[len(y.packages)-1]
 	case 1:
-		if y.lines["machine"] = ""; !y.spent {
-			y.lines["machine"], y.spent = "machine 192.0.2.14", true
+		y.lines["machine"] = ""
+		if !y.spent {
+			y.lines["machine"] = "machine 192.0.2.14"
+			y.spent = true
 		}
 	}
 }
@@ -102,7 +105,8 @@ cat log`, y.write(""), command, y.random.IntN(tasks), y.random.IntN(50)))
 
 // killApply has the owner go on with the edit, or give it up.
 func (y *year) killApply() {
-	if before := maps.Clone(y.lines); pick(y, true, false) {
+	before := maps.Clone(y.lines)
+	if pick(y, true, false) {
 		y.editSettings()
 		defer func() { y.lines = before }()
 	} else {
@@ -129,7 +133,8 @@ func (y *year) released(version string) {
 }
 
 func (y *year) release() {
-	version, migrate := y.newCode(""), pick(y, "", `migrate "cat version.php >>wp-content/uploads/migrations"`)
+	version := y.newCode("")
+	migrate := pick(y, "", `migrate "cat version.php >>wp-content/uploads/migrations"`)
 	deploy(y.T, y.site, y.write(migrate)+releaseBlog)
 	y.released(version)
 	y.expectServed()
@@ -156,7 +161,8 @@ func (y *year) releaseBadly() {
 func (y *year) killRelease() {
 	version := y.newCode("")
 	y.kill(releaseBlog, 9)
-	if y.apply(); strings.Contains(run(y.T, y.site, lab.Client, "drover deploy run -- cat version.php"), version) {
+	y.apply()
+	if strings.Contains(run(y.T, y.site, lab.Client, "drover deploy run -- cat version.php"), version) {
 		y.released(version)
 	}
 }
@@ -195,7 +201,8 @@ func (y *year) changeByHand() {
 
 // cutPower leaves a machine off for up to 20 seconds, so some cuts cause a failover.
 func (y *year) cutPower() {
-	node, off := pick(y, y.servers()...), time.Duration(y.random.IntN(20))*time.Second
+	node := pick(y, y.servers()...)
+	off := time.Duration(y.random.IntN(20)) * time.Second
 	y.Logf("%s is off for %v", node, off)
 	must.NoError(y.T, y.site.StopServer(y.Context(), node))
 	time.Sleep(off) // the length of the fault

@@ -60,7 +60,8 @@ func TestSoakDeployYear(t *testing.T) {
 		failedInARow++
 		t.Run(strconv.Itoa(n), func(t *testing.T) {
 			t.Logf("%s: step %d of seed %d, %s", time.Now().Format(time.StampMilli), n, *yearSeed, step.name)
-			y.T, visitors.t = t, t
+			y.T = t
+			visitors.t = t
 			defer logsOnFailure(t, s)
 			step.do(y)
 			y.apply()

@@ -70,7 +70,8 @@ func awaitProxies(a author) {
 	seen := map[string]bool{}
 	must.NoError(a.T, lamp.Await(a.Context(), func() error {
 		page, err := a.browser.Get(a.Context(), "https://shop.example.test/")
-		if seen[page.Server] = true; err != nil || !seen["rs1"] || !seen["rs2"] || !seen["rs3"] {
+		seen[page.Server] = true
+		if err != nil || !seen["rs1"] || !seen["rs2"] || !seen["rs3"] {
 			return fmt.Errorf("only %v answer by HTTPS (%v)", seen, err)
 		}
 		return nil

@@ -54,7 +54,8 @@ func printProcesses(t *testing.T, s lamp.Site, title string, span time.Duration)
 	table := rounds.Table{Title: title, Columns: []string{"machine", "process", "% of a core", "wake-ups/s"}}
 	for _, node := range lab.Servers {
 		row := func(name string, c cost) {
-			cpu, wakeUps := 100*c.cpu.Seconds()/span.Seconds(), float64(c.wakeUps)/span.Seconds()
+			cpu := 100 * c.cpu.Seconds() / span.Seconds()
+			wakeUps := float64(c.wakeUps) / span.Seconds()
 			record := map[string]any{"machine": node, "process": name, "cpu_percent": cpu, "wake_ups_per_second": wakeUps}
 			table.Row(record, node, name, fmt.Sprintf("%.2f", cpu), fmt.Sprintf("%.0f", wakeUps))
 		}
@@ -81,7 +82,8 @@ func costs(t *testing.T, s lamp.Site, node string) map[string]cost {
 	found := map[string]cost{}
 	processes, _ := filepath.Glob(fmt.Sprintf("/proc/%d/root/proc/[0-9]*", systemd))
 	for _, process := range processes {
-		words, stat := strings.Fields(strings.ReplaceAll(read(process+"/cmdline"), "\x00", " ")), read(process+"/stat")
+		words := strings.Fields(strings.ReplaceAll(read(process+"/cmdline"), "\x00", " "))
+		stat := read(process + "/stat")
 		if len(words) == 0 || stat == "" || filepath.Base(words[0]) != "drover" && !strings.Contains(read(process+"/cgroup"), ".slice/drover") {
 			continue
 		}
@@ -116,7 +118,8 @@ func printQueries(t *testing.T, s lamp.Site, span time.Duration) {
 	table := rounds.Table{Title: "An idle site's queries", Columns: []string{"machine", "account", "request", "requests/s", "statements/s"}}
 	for _, node := range lab.Servers {
 		row := func(account, kind string, requests, statements float64) {
-			requests, statements = requests/span.Seconds(), statements/span.Seconds()
+			requests = requests / span.Seconds()
+			statements = statements / span.Seconds()
 			record := map[string]any{"machine": node, "account": account, "request": kind, "requests_per_second": requests, "statements_per_second": statements}
 			table.Row(record, node, account, kind, fmt.Sprintf("%.1f", requests), fmt.Sprintf("%.1f", statements))
 		}
@@ -127,7 +130,8 @@ func printQueries(t *testing.T, s lamp.Site, span time.Duration) {
 			must.NoError(t, err)
 			cells := strings.Split(line, "\t")
 			row(cells[2], cells[3], requests, statements)
-			allRequests, allStatements = allRequests+requests, allStatements+statements
+			allRequests = allRequests + requests
+			allStatements = allStatements + statements
 		}
 		row("all", "", allRequests, allStatements)
 	}

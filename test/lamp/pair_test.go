@@ -15,7 +15,8 @@ import (
 // TestTwoMachines takes every choice of the guide that the demo does not. Then it follows "When a machine dies" for the
 // one that is primary, active director and origin at once, and for the only replica.
 func TestTwoMachines(t *testing.T) {
-	s, ctx := newSite(t, "pair", lab.Nginx, lab.LAMP{Servers: 2, Combined: true}), t.Context()
+	s := newSite(t, "pair", lab.Nginx, lab.LAMP{Servers: 2, Combined: true})
+	ctx := t.Context()
 	defer logsOnFailure(t, s)
 	useShop(t, s)
 
@@ -55,7 +56,8 @@ func order(t *testing.T, b lamp.Browser) (token string) {
 			return err
 		}
 		page, err := b.Get(ctx, lamp.Shop)
-		if token = page.Form().Get("token"); err == nil {
+		token = page.Form().Get("token")
+		if err == nil {
 			_, err = b.Post(ctx, lamp.Shop+"/orders", page.Form())
 		}
 		return err

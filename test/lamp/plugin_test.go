@@ -83,7 +83,8 @@ func awaitPlugin(t *testing.T, s lamp.Site, version int) {
 func (a author) clickPlugin(action string) {
 	a.Helper()
 	link := a.expect(a.get("/wp-admin/plugins.php"), `href="(plugins.php\?action=`+action+`&amp;plugin=bell[^"]+)"`)
-	if to, _ := url.Parse(a.get("/wp-admin/" + link).Header.Get("Location")); to == nil || to.Query().Get(action) != "true" {
+	to, _ := url.Parse(a.get("/wp-admin/" + link).Header.Get("Location"))
+	if to == nil || to.Query().Get(action) != "true" {
 		a.Fatalf("%s the plugin: redirected to %v", action, to)
 	}
 }

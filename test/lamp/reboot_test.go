@@ -47,7 +47,8 @@ func (r *readership) note(title string, want int, send func(context.Context) (la
 	page, err := send(ctx)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.requests, r.slowest = r.requests+1, max(r.slowest, time.Since(began))
+	r.requests = r.requests + 1
+	r.slowest = max(r.slowest, time.Since(began))
 	if err != nil || page.Status != want {
 		r.failures = append(r.failures, fmt.Sprintf("%s to %s: status %d (%v): %.100q",
 			began.Format(time.StampMilli), time.Now().Format(time.StampMilli), page.Status, err, page.Body))
@@ -79,7 +80,9 @@ func (r *readership) during(what string, do func()) {
 	if len(r.failures) > 0 {
 		r.Errorf("%s: requests have failed:\n%s", what, strings.Join(r.failures, "\n"))
 	}
-	r.requests, r.slowest, r.failures = 0, 0, nil
+	r.requests = 0
+	r.slowest = 0
+	r.failures = nil
 }
 
 // TestRebootInTurn moves the primary, restarts its MariaDB, and reboots every machine, while WordPress serves. No request may

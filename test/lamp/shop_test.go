@@ -49,14 +49,16 @@ func get(t *testing.T, b lamp.Browser, path string) lamp.Page {
 }
 
 func session(t *testing.T, s lamp.Site) {
-	b, seen := s.Browser(), map[string]bool{}
+	b := s.Browser()
+	seen := map[string]bool{}
 	must.NoError(t, b.Register(t.Context(), "<b>O'Neil 王"))
 	must.NoError(t, lamp.Await(t.Context(), func() error {
 		page := get(t, b, "/")
 		if !strings.Contains(page.Body, "Log out &lt;b&gt;O&#039;Neil 王") {
 			t.Fatalf("%s does not show the escaped name:\n%s", page.Server, page.Body)
 		}
-		if seen[page.Server] = true; len(seen) < s.Config.LAMP.Servers {
+		seen[page.Server] = true
+		if len(seen) < s.Config.LAMP.Servers {
 			return fmt.Errorf("only %v answer", seen)
 		}
 		return nil
@@ -115,7 +117,8 @@ func uploads(t *testing.T, s lamp.Site) {
 	}
 	for i := range 3 {
 		picture := fmt.Sprint("GIF89a\x01\x00\x01\x00\x00\x00\x00;", script, i)
-		status, file := upload(t, b, picture), fmt.Sprintf("/%x.gif", sha256.Sum256([]byte(picture)))
+		status := upload(t, b, picture)
+		file := fmt.Sprintf("/%x.gif", sha256.Sum256([]byte(picture)))
 		if !strings.Contains(get(t, b, "/pictures").Body, file) {
 			t.Fatalf("status %d, and the page lacks %s", status, file)
 		}

@@ -33,7 +33,8 @@ const pluginRounds = 20
 // TestWordPress follows lamp.md, and works in WordPress through the VIP, with rr and no persistence. Then it destroys all
 // machines, and restores the site from its backups. Last, it adds HTTPS.
 func TestWordPress(t *testing.T) {
-	machines, web := lab.LAMP{Servers: 3, App: lab.WordPress}, lab.Server(*blogServer)
+	machines := lab.LAMP{Servers: 3, App: lab.WordPress}
+	web := lab.Server(*blogServer)
 	s := newSite(t, "blog", web, machines)
 	defer func() { logsOnFailure(t, s) }()
 	checkRelay(t, s)
@@ -149,7 +150,8 @@ func checkBlog(t *testing.T, s lamp.Site, posts map[string]string, kept, deleted
 	seen := map[string]bool{}
 	must.NoError(t, lamp.Await(t.Context(), func() error {
 		page, err := s.Browser().Get(t.Context(), lamp.Shop)
-		if seen[page.Server] = true; err != nil || !seen["rs1"] || !seen["rs2"] || !seen["rs3"] {
+		seen[page.Server] = true
+		if err != nil || !seen["rs1"] || !seen["rs2"] || !seen["rs3"] {
 			return fmt.Errorf("only %v are in the pool (%v)", seen, err)
 		}
 		return nil

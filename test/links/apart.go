@@ -23,7 +23,8 @@ func Apart(m *testing.M, address string) int {
 	const setUp = `ip link set lo up && ip address add "$0" dev lo && exec "$@"`
 	cmd := exec.Command("sh", append([]string{"-c", setUp, address}, os.Args...)...)
 	cmd.Env = append(os.Environ(), inside+"=1", "NO_PROXY=*")
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
 	err := cmd.Run()
 	if err == nil {

@@ -54,7 +54,9 @@ func (n Nodes) Exec(node, stdin string, args ...string) (output string, exit int
 		cmd := exec.Command(args[0], args[1:]...)
 		cmd.Stdin = strings.NewReader(stdin)
 		out, err := cmd.CombinedOutput()
-		if output, exit = string(out), cmd.ProcessState.ExitCode(); errors.As(err, new(*exec.ExitError)) {
+		output = string(out)
+		exit = cmd.ProcessState.ExitCode()
+		if errors.As(err, new(*exec.ExitError)) {
 			return nil
 		}
 		return err

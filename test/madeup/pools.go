@@ -10,7 +10,8 @@ import (
 func PoolFile(seed uint64, n int) string {
 	m := &fileMaker{Rand: rand.New(rand.NewPCG(seed, 11))}
 	for i := 1; i <= n; i++ {
-		head, protocol := fmt.Sprintf("192.0.2.%d 80", i), m.pick("TCP TCP UDP")
+		head := fmt.Sprintf("192.0.2.%d 80", i)
+		protocol := m.pick("TCP TCP UDP")
 		switch m.IntN(6) {
 		case 0:
 			head = fmt.Sprintf("fwmark %d", i)

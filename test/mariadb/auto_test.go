@@ -25,7 +25,8 @@ func TestSlowAutoFailoverWaits(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	s := newAutoSite(t, 2, "failover_limit 1 1h")
-	db1, db2 := s.healthy(), s.nodes[1]
+	db1 := s.healthy()
+	db2 := s.nodes[1]
 	l := s.startLoad(gentle)
 	db1.takeOrders()
 	s.contains(db1.checkFailover(), "the primary db1 works")

@@ -29,7 +29,8 @@ func TestBench(t *testing.T) {
 		var seconds, rates rounds.Values
 		for range o.Rounds {
 			took, rate := s.measure(c.fault)
-			seconds, rates = append(seconds, took.Seconds()), append(rates, rate)
+			seconds = append(seconds, took.Seconds())
+			rates = append(rates, rate)
 		}
 		table.Row(map[string]any{"case": c.name, "seconds": seconds}, c.name, seconds.Text(2), rates.Text(0))
 	}
@@ -38,8 +39,10 @@ func TestBench(t *testing.T) {
 }
 
 func (s *site) measure(fault func(*node) func()) (took time.Duration, rate float64) {
-	old, l := s.healthy(), s.startLoad(either(10*time.Millisecond, 100*time.Millisecond))
-	begin, first := time.Now(), lastOrder.Load()
+	old := s.healthy()
+	l := s.startLoad(either(10*time.Millisecond, 100*time.Millisecond))
+	begin := time.Now()
+	first := lastOrder.Load()
 	l.flows(50)
 	rate = float64(lastOrder.Load()-first) / time.Since(begin).Seconds()
 	if fault == nil {
@@ -76,7 +79,8 @@ func TestBenchVerify(t *testing.T) {
 	commits, stop := s.churn(0, "plain", "named", "keyless")
 	defer stop()
 	rate := func(during func()) float64 {
-		begin, first := time.Now(), commits.Load()
+		begin := time.Now()
+		first := commits.Load()
 		during()
 		return float64(commits.Load()-first) / time.Since(begin).Seconds()
 	}
@@ -92,7 +96,9 @@ func TestBenchVerify(t *testing.T) {
 		})
 		seconds = append(seconds, time.Since(begin).Seconds())
 		after := rate(idle)
-		ratios, rates, before = append(ratios, 2*with/(before+after)), append(rates, after), after
+		ratios = append(ratios, 2*with/(before+after))
+		rates = append(rates, after)
+		before = after
 	}
 	table := rounds.Table{Title: "Writers during verify", Columns: []string{"case", "share of their rate", "commits/s without", "seconds"}}
 	table.Row(map[string]any{"case": "verify", "ratio": ratios}, "60,000 rows", ratios.Text(2), rates.Text(0), seconds.Text(0))

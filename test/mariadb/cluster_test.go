@@ -104,12 +104,14 @@ func (n *node) machine(database bool) *faults.Machine {
 			return pids
 		},
 		Kill: func() {
-			if n.killAgent(); database {
+			n.killAgent()
+			if database {
 				n.kill()
 			}
 		},
 		Start: func() {
-			if n.startAgent(); database {
+			n.startAgent()
+			if database {
 				n.start()
 			}
 		},

@@ -16,7 +16,8 @@ func (n *node) within(limit time.Duration, args ...string) (string, error) {
 	defer cancel()
 	cmd := n.command(ctx, append([]string{alias, "-f", n.path("drover.conf")}, args...)...)
 	var out, complaints bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &out, &complaints
+	cmd.Stdout = &out
+	cmd.Stderr = &complaints
 	err := n.lab.Start(n.host, cmd)
 	if err == nil {
 		err = cmd.Wait()

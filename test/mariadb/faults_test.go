@@ -49,7 +49,8 @@ func TestFaults(t *testing.T) {
 			t.Parallel()
 			s := newSite(t, options{servers: 3 - round%2})
 			for n := first; n < end && (n-1)/len(manualFaults) == round; n++ {
-				fault, pause := manualFaults[(n-1)%len(manualFaults)], gentle
+				fault := manualFaults[(n-1)%len(manualFaults)]
+				pause := gentle
 				if *runs > 5 {
 					pause = gentle / 3
 				}
@@ -124,7 +125,8 @@ func (r *trial) powerCut() {
 }
 
 func (r *trial) killDuringSwitchover() {
-	victim, operator := r.nodes[r.random.IntN(r.servers)], r.replica()
+	victim := r.nodes[r.random.IntN(r.servers)]
+	operator := r.replica()
 	operator.interrupt(1+r.random.IntN(4), func(func()) { victim.kill() }, "switchover", "--to", operator.name)
 	victim.start()
 	if operator.status().Writes == mariadb.WritesStopped {

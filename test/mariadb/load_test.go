@@ -20,7 +20,12 @@ import (
 // client connects from a machine of the lab. It has no read timeout, as PHP has none: only a reset frees it from a dead server.
 func (s *site) client(host, network, address, user, password string) *sql.DB {
 	c := mysql.NewConfig()
-	c.Net, c.Addr, c.User, c.Passwd, c.MultiStatements, c.Logger = network, address, user, password, true, &mysql.NopLogger{}
+	c.Net = network
+	c.Addr = address
+	c.User = user
+	c.Passwd = password
+	c.MultiStatements = true
+	c.Logger = &mysql.NopLogger{}
 	c.DialFunc = func(ctx context.Context, network, address string) (conn net.Conn, err error) {
 		err = s.lab.Do(host, func() error {
 			conn, err = (&net.Dialer{Timeout: 2 * time.Second, KeepAlive: -1}).DialContext(ctx, network, address)
@@ -85,7 +90,8 @@ func (l *load) add(db *sql.DB, count *atomic.Int64) {
 				continue
 			}
 			l.mu.Lock()
-			if l.acked = append(l.acked, id); count != nil {
+			l.acked = append(l.acked, id)
+			if count != nil {
 				l.times = append(l.times, time.Now())
 				count.Add(1)
 			}
@@ -118,7 +124,8 @@ func (l *load) gap(begin time.Time) (longest time.Duration, end time.Time) {
 	defer l.mu.Unlock()
 	for i, at := range l.times[1:] {
 		if d := at.Sub(l.times[i]); at.After(begin) && d > longest {
-			longest, end = d, at
+			longest = d
+			end = at
 		}
 	}
 	return longest, end

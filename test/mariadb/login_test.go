@@ -17,7 +17,8 @@ func TestSlowRefusedLogin(t *testing.T) {
 	db1.sql("SET sql_log_bin=0; ALTER USER " + admin + " ACCOUNT LOCK; ALTER USER root@localhost IDENTIFIED BY 'new'")
 	for _, n := range s.nodes {
 		out := n.ok("status")
-		if t.Log(out); !strings.HasPrefix(out, "Drover can't log in to db1,") || strings.Contains(out, "failover") {
+		t.Log(out)
+		if !strings.HasPrefix(out, "Drover can't log in to db1,") || strings.Contains(out, "failover") {
 			t.Error("the status must begin with the login, and advise no failover")
 		}
 		n.refuses("db1 refuses the login", "failover")

@@ -38,7 +38,8 @@ func runTests(m *testing.M) (status int, err error) {
 		return 1, err
 	}
 	defer func() { err = errors.Join(err, run.End()) }()
-	program, emptyData = filepath.Join(run.Folder(), "drover"), filepath.Join(run.Folder(), "empty")
+	program = filepath.Join(run.Folder(), "drover")
+	emptyData = filepath.Join(run.Folder(), "empty")
 	if err := binary.Install(program); err != nil {
 		return 1, err
 	}

@@ -124,7 +124,8 @@ func (n *node) running() bool {
 func (n *node) pid() int {
 	text, _ := os.ReadFile(n.path("pid"))
 	pid, _ := strconv.Atoi(strings.TrimSpace(string(text)))
-	if command, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid)); pid > 1 && strings.Contains(string(command), n.dir) {
+	command, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
+	if pid > 1 && strings.Contains(string(command), n.dir) {
 		return pid
 	}
 	return 0
@@ -148,7 +149,8 @@ func (n *node) startAgent() {
 	n.must(err)
 	defer log.Close()
 	n.agent = n.command(context.Background(), "agent", "-l", "-f", n.path("drover.conf"), "--state", n.path("state"))
-	n.agent.Stdout, n.agent.Stderr = log, log
+	n.agent.Stdout = log
+	n.agent.Stderr = log
 	n.must(n.lab.Start(n.host, n.agent))
 }
 

@@ -65,7 +65,8 @@ func TestSlowTakeOverAfterUpkeep(t *testing.T) {
 	db1.startAgent()
 	db2.copySecret()
 	caughtUp()
-	if out := db2.ok("init", "--yes", "--json"); !strings.Contains(out, `"clone": false`) || strings.Contains(out, "rescued") {
+	out := db2.ok("init", "--yes", "--json")
+	if !strings.Contains(out, `"clone": false`) || strings.Contains(out, "rescued") {
 		t.Errorf("the replica was cloned: %s", out)
 	}
 	db2.startAgent()

@@ -18,7 +18,8 @@ func TestSlowRotate(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	s := newAutoSite(t, 2, "")
-	lb, db1 := s.director, s.healthy()
+	lb := s.director
+	db1 := s.healthy()
 	s.await("the secret on the director", func() bool { return strings.Contains(lb.cluster("secrets"), secrets.CheckSecret) })
 	s.contains(lb.in(lb.host, "sh", "-c", "! "+lb.clusterVariable()+" drover cluster rotate"), "reads a copy")
 	conf := strings.ReplaceAll(lb.read("../keepalived.conf"), db1.dir, lb.dir)
@@ -32,7 +33,11 @@ func TestSlowRotate(t *testing.T) {
 	// The readers' pool may still be settling after the reload.
 	failure := regexp.MustCompile(`Access denied|Disabling service \S+ of VS \[` + s.writer.String())
 	downs := func() int { return len(failure.FindAllString(lb.in(lb.host, "drover", "logs"), -1)) }
-	old, epoch, failed, down, begin := db1.read("mariadb.secret"), db1.epoch(), l.failed.Load(), downs(), time.Now()
+	old := db1.read("mariadb.secret")
+	epoch := db1.epoch()
+	failed := l.failed.Load()
+	down := downs()
+	begin := time.Now()
 	t.Log(lb.cluster("rotate"))
 	gap, _ := l.gap(begin)
 	t.Logf("it took %v; the longest pause of writes was %v", time.Since(begin), gap)
@@ -59,9 +64,11 @@ func (s *site) wantSecret(secret string, accepted bool) {
 	s.t.Helper()
 	for _, n := range s.nodes {
 		for _, user := range []string{"drover_admin", "drover_replica", "drover_director", "drover_heartbeat"} {
-			network, address := "tcp", netip.AddrPortFrom(n.addr, 3306).String()
+			network := "tcp"
+			address := netip.AddrPortFrom(n.addr, 3306).String()
 			if user == "drover_heartbeat" {
-				network, address = "unix", n.path("socket")
+				network = "unix"
+				address = n.path("socket")
 			}
 			db := s.client(s.except(n)[0].host, network, address, user, secrets.DatabasePassword(secret, user))
 			if err := db.PingContext(s.t.Context()); (err == nil) != accepted {

@@ -45,11 +45,14 @@ func bareSite(t *testing.T, o options) *site {
 	s.folder, err = os.MkdirTemp("", "db")
 	s.must(err)
 	t.Cleanup(func() { s.must(os.RemoveAll(s.folder)) })
-	family, prefix := lab.V4, "192.0.2."
+	family := lab.V4
+	prefix := "192.0.2."
 	if o.ipv6 {
-		family, prefix = lab.V6, "2001:db8:2::"
+		family = lab.V6
+		prefix = "2001:db8:2::"
 	}
-	s.writer, s.reader = netip.MustParseAddr(prefix+"101"), netip.MustParseAddr(prefix+"102")
+	s.writer = netip.MustParseAddr(prefix + "101")
+	s.reader = netip.MustParseAddr(prefix + "102")
 	for i := range o.servers {
 		name := fmt.Sprint("db", i+1)
 		s.nodes = append(s.nodes, &node{site: s, program: cmp.Or(o.release, "drover"), name: name, host: lab.Servers[i], addr: netip.MustParseAddr(fmt.Sprint(prefix, 11+i)), dir: filepath.Join(s.folder, name)})

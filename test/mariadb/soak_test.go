@@ -115,12 +115,14 @@ func (r *run) keepsWriting(length time.Duration) {
 func (s *autoSite) try(f fault, seed uint64, outage time.Duration) time.Duration {
 	r := &run{autoSite: s, primary: s.healthy(), random: rand.New(rand.NewPCG(seed, 1)), outage: outage}
 	s.t.Logf("%s seed %d, %d servers, primary %s: %s", time.Now().Format(time.TimeOnly), seed, s.servers, r.primary.name, f.name)
-	r.replica, r.load = s.except(r.primary)[r.random.IntN(s.servers-1)], s.startLoad(gentle)
+	r.replica = s.except(r.primary)[r.random.IntN(s.servers-1)]
+	r.load = s.startLoad(gentle)
 	for _, n := range s.nodes {
 		r.load.stick(n)
 	}
 	r.load.flows(1 + r.random.Int64N(10))
-	begin, epoch := time.Now(), r.primary.epoch()
+	begin := time.Now()
+	epoch := r.primary.epoch()
 	undo := f.inject(r)
 	if !f.mayWait {
 		r.load.flows(5)
@@ -160,12 +162,15 @@ func TestSoakAutoFailover(t *testing.T) {
 		onNewSite := func(t *testing.T) {
 			s := newAutoSite(t, servers, "failover_limit 1000 10s")
 			for len(seeds) > 0 {
-				seed, outage := seeds[0], 10*time.Second
-				if seeds = seeds[1:]; seed/2/uint64(len(all))%5 == 0 {
+				seed := seeds[0]
+				outage := 10 * time.Second
+				seeds = seeds[1:]
+				if seed/2/uint64(len(all))%5 == 0 {
 					outage = time.Minute
 				}
 				f := all[seed/2%uint64(len(all))]
-				if gap := s.try(f, seed, outage); !f.mayWait {
+				gap := s.try(f, seed, outage)
+				if !f.mayWait {
 					name := fmt.Sprint(f.name, ", ", servers, " servers")
 					mu.Lock()
 					gaps[name] = append(gaps[name], gap)

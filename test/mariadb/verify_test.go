@@ -61,7 +61,8 @@ func (s *site) churn(pause time.Duration, tables ...string) (commits *atomic.Int
 					return
 				}
 				commits.Add(1)
-				if time.Sleep(pause); i%50 == 49 {
+				time.Sleep(pause)
+				if i%50 == 49 {
 					s.awaitReplicas()
 				}
 			}
@@ -111,7 +112,8 @@ func (s *site) wantCompared(after, want string) {
 			}
 		})
 	}
-	if all.Wait(); s.t.Failed() {
+	all.Wait()
+	if s.t.Failed() {
 		s.t.FailNow()
 	}
 }
@@ -142,7 +144,9 @@ func TestSlowVerifyUnderLoad(t *testing.T) {
 	order := random.Perm(len(tampers) * len(verifiedTables))
 	for run := range *verifyChanges {
 		pick := order[run%len(order)]
-		victim, table, change := s.nodes[1+random.IntN(2)], "shop."+verifiedTables[pick/len(tampers)].name, tampers[pick%len(tampers)]
+		victim := s.nodes[1+random.IntN(2)]
+		table := "shop." + verifiedTables[pick/len(tampers)].name
+		change := tampers[pick%len(tampers)]
 		fill := strings.NewReplacer("TBL", table, "ID", fmt.Sprint(1+2*random.IntN(verifiedRows/2))).Replace
 		apply := func(statement string) { // DDL beside a parallel applier can deadlock
 			victim.unlogged("STOP SLAVE SQL_THREAD; " + fill(statement) + "; START SLAVE SQL_THREAD")

@@ -20,7 +20,11 @@ import (
 // request acts like a page of WordPress: it connects once, writes, works, writes again, and never retries.
 func (s *site) request(host string) error {
 	c := mysql.NewConfig()
-	c.Net, c.Addr, c.User, c.Passwd, c.Logger = "tcp", netip.AddrPortFrom(s.writer, 3306).String(), "shop", "shop", &mysql.NopLogger{}
+	c.Net = "tcp"
+	c.Addr = netip.AddrPortFrom(s.writer, 3306).String()
+	c.User = "shop"
+	c.Passwd = "shop"
+	c.Logger = &mysql.NopLogger{}
 	c.DialFunc = func(ctx context.Context, network, address string) (conn net.Conn, err error) {
 		err = s.lab.Do(host, func() error {
 			conn, err = (&net.Dialer{Timeout: stepTimeout}).DialContext(ctx, network, address)

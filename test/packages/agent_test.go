@@ -35,7 +35,8 @@ drover realserver status | grep -c 'attached to  *eth0'`)
 	m.booted()
 	m.wait("after the boot", inOrder)
 	m.run("grep 'asking the directors to drain' /etc/drover/keys/seen && systemctl is-active drover-drain && rm -r /etc/drover/keys")
-	if seen := l.end(); l.asked != len(l.failed) || l.refused > 0 {
+	seen := l.end()
+	if l.asked != len(l.failed) || l.refused > 0 {
 		t.Errorf("the real server has answered for the VIP by itself: %s", seen)
 	}
 

@@ -82,7 +82,8 @@ func install(t *testing.T, m *machine) {
 	if out, _ := m.try("systemctl is-active drover drover-saved drover-realserver"); out != "inactive\ninactive\ninactive\n" {
 		t.Errorf("the units are\n%s", out)
 	}
-	if out := m.run("ipvsadm -Ln; ls /run/drover 2>&1 || true"); !strings.Contains(out, "size=524288") || !strings.Contains(out, "No such file") {
+	out := m.run("ipvsadm -Ln; ls /run/drover 2>&1 || true")
+	if !strings.Contains(out, "size=524288") || !strings.Contains(out, "No such file") {
 		t.Errorf("it is not Drover's ipvsadm, or something runs:\n%s", out)
 	}
 }
@@ -139,7 +140,8 @@ func reboots(t *testing.T, m *machine) {
 	m.net.answers(t, vip, "rs1")
 	m.net.answers(t, typed, "rs1")
 	for name, l := range map[string]*load{vip: during, typed: duringTyped} {
-		if seen := l.end(); l.refused > 0 {
+		seen := l.end()
+		if l.refused > 0 {
 			t.Errorf("%s was answered before it could be served: %s", name, seen)
 		}
 	}
@@ -171,7 +173,8 @@ func (m *machine) awaitTable(want []string) {
 
 func upgrades(t *testing.T, m *machine) {
 	m.copyIn(newer(t))
-	before, pid := m.table(), m.run("systemctl show -P MainPID drover")
+	before := m.table()
+	pid := m.run("systemctl show -P MainPID drover")
 	l, long := m.net.begin(vip), m.net.begin(typed)
 	l.readOn(t, m.net, vip)
 	proxyUpgraded := watchProxy(t, m)
@@ -267,7 +270,8 @@ func removes(t *testing.T, m *machine, before string) {
 
 func purges(t *testing.T, m *machine) {
 	m.run("apt-get purge -y drover drover-ipvsadm")
-	if out, err := m.try("ls -d /etc/drover /var/lib/drover* /etc/systemd/system/*/drover* /run/drover* 2>/dev/null"); err == nil || out != "" {
+	out, err := m.try("ls -d /etc/drover /var/lib/drover* /etc/systemd/system/*/drover* /run/drover* 2>/dev/null")
+	if err == nil || out != "" {
 		t.Errorf("left on the disk:\n%s", out)
 	}
 }

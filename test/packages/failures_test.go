@@ -146,7 +146,8 @@ func killsUpgrade(t *testing.T, m *machine) {
 	m.run("dpkg --configure -a")
 	m.net.answers(t, vip, "rs1")
 	m.net.finish()
-	if seen := l.end(); len(l.failed) > 0 || l.broken != nil {
+	seen := l.end()
+	if len(l.failed) > 0 || l.broken != nil {
 		t.Errorf("the clients have lost something: %s", seen)
 	}
 	if m.run(directorPID) == before {

@@ -72,7 +72,8 @@ func (l *load) readOn(t *testing.T, n *network, vip string) {
 
 func (l *load) read(response *http.Response) {
 	defer response.Body.Close()
-	lines, last := bufio.NewScanner(response.Body), ""
+	lines := bufio.NewScanner(response.Body)
+	last := ""
 	for lines.Scan() {
 		last = lines.Text()
 		l.mu.Lock()
@@ -81,7 +82,8 @@ func (l *load) read(response *http.Response) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.broken = lines.Err(); l.broken == nil && last != "end" {
+	l.broken = lines.Err()
+	if l.broken == nil && last != "end" {
 		l.broken = fmt.Errorf("it ended after %d lines", l.lines)
 	}
 }

@@ -73,9 +73,16 @@ type step struct {
 
 func (m *machine) steps(all []step) {
 	whole := m.t
-	defer func() { m.t, m.net.t = whole, whole }()
+	defer func() {
+		m.t = whole
+		m.net.t = whole
+	}()
 	for _, s := range all {
-		if !whole.Run(s.name, func(t *testing.T) { m.t, m.net.t = t, t; s.do(t, m) }) {
+		if !whole.Run(s.name, func(t *testing.T) {
+			m.t = t
+			m.net.t = t
+			s.do(t, m)
+		}) {
 			return
 		}
 	}
@@ -87,7 +94,8 @@ func (m *machine) start() {
 	m.net.connect(m.name, m.address)
 	m.console = &bytes.Buffer{}
 	m.boot = m.debian.Boot(debian.Tied)
-	m.boot.Stdout, m.boot.Stderr = m.console, m.console
+	m.boot.Stdout = m.console
+	m.boot.Stderr = m.console
 	input, err := m.boot.StdinPipe() // never written to: it ends with this process
 	if err == nil {
 		err = m.net.in(m.name, m.boot.Start)
@@ -107,7 +115,8 @@ func (m *machine) booted() {
 func (m *machine) reboot() {
 	m.t.Helper()
 	out, err := m.try("systemctl poweroff") // the shutdown may kill it before it returns
-	ended, boot := make(chan struct{}), m.boot
+	ended := make(chan struct{})
+	boot := m.boot
 	go func() { _ = boot.Wait(); close(ended) }()
 	select {
 	case <-ended:
@@ -169,7 +178,8 @@ func (m *machine) copyIn(path string) {
 	m.t.Helper()
 	text, err := os.ReadFile(path)
 	pid, errPID := m.debian.PID()
-	if err = errors.Join(err, errPID); err == nil {
+	err = errors.Join(err, errPID)
+	if err == nil {
 		err = os.WriteFile(fmt.Sprintf("/proc/%d/root/root/%s", pid, filepath.Base(path)), text, 0o755)
 	}
 	must.NoError(m.t, err)
@@ -187,7 +197,8 @@ func (m *machine) wait(what string, f func() error) {
 func (m *machine) awaitLog(text string) (log string) {
 	m.t.Helper()
 	m.wait("the director's log", func() error {
-		if log = m.run("journalctl -b -u drover -o cat"); !strings.Contains(log, text) {
+		log = m.run("journalctl -b -u drover -o cat")
+		if !strings.Contains(log, text) {
 			return fmt.Errorf("it lacks %q:\n%s", text, log)
 		}
 		return nil

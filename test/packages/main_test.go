@@ -31,7 +31,8 @@ func processPrefix() string { return "pk" + os.Getenv(inner) + "-" }
 
 func TestMain(m *testing.M) {
 	if os.Getenv(inner) != "" {
-		made, work = os.Getenv("DROVER_PACKAGES"), os.Getenv("DROVER_WORK")
+		made = os.Getenv("DROVER_PACKAGES")
+		work = os.Getenv("DROVER_WORK")
 		os.Exit(m.Run())
 	}
 	status, err := runTests()
@@ -57,7 +58,8 @@ func runTests() (status int, err error) {
 	}
 	tests := exec.Command(os.Args[0], os.Args[1:]...)
 	tests.Env = append(os.Environ(), "DROVER_PACKAGES="+made, "DROVER_WORK="+work)
-	tests.Stdout, tests.Stderr = os.Stdout, os.Stderr
+	tests.Stdout = os.Stdout
+	tests.Stderr = os.Stderr
 	signal.Notify(make(chan os.Signal, 1), unix.SIGINT, unix.SIGTERM) // they are for the tests; what is below comes after them
 	err = tests.Run()
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {

@@ -61,7 +61,8 @@ func testMonitoring(t *testing.T, n *network) {
 	var before []string
 	m.wait("keepalived has settled", func() (err error) {
 		before, err = m.monitored()
-		if masters := strings.Count(strings.Join(before, "\n"), "State = MASTER"); err == nil && masters != 3 {
+		masters := strings.Count(strings.Join(before, "\n"), "State = MASTER")
+		if err == nil && masters != 3 {
 			err = fmt.Errorf("%d instances are MASTER", masters)
 		}
 		if err == nil { // again, because SNMP was read before the last one settled

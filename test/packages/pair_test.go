@@ -21,7 +21,8 @@ func TestPair(t *testing.T) { onEachRelease(t, "p", testPair) }
 
 func testPair(t *testing.T, n *network) {
 	n.realServer("rs1", "192.0.2.11", vip)
-	lvs1, lvs2 := newMachine(t, n, "lvs1", "192.0.2.1"), newMachine(t, n, "lvs2", "192.0.2.2")
+	lvs1 := newMachine(t, n, "lvs1", "192.0.2.1")
+	lvs2 := newMachine(t, n, "lvs2", "192.0.2.2")
 	old := packageFile(t, "drover_*_amd64.deb")
 	fresh := newer(t)
 	for m, priority := range map[*machine]string{lvs1: "150", lvs2: "100"} {

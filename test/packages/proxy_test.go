@@ -45,7 +45,8 @@ func proxyRuns(t *testing.T, m *machine) {
 // watchProxy puts load on the proxy. The function that it returns checks the outcome of an upgrade.
 func watchProxy(t *testing.T, m *machine) (check func()) {
 	m.net.answers(t, proxyAddress, "rs1")
-	pid, l := m.run(proxyPID), m.net.begin(proxyAddress)
+	pid := m.run(proxyPID)
+	l := m.net.begin(proxyAddress)
 	l.readOn(t, m.net, proxyAddress)
 	return func() {
 		t.Logf("%s: %s", proxyAddress, l.end())

@@ -38,7 +38,8 @@ func rebootsServer(t *testing.T, m *machine) {
 	l := m.net.begin(vip)
 	m.reboot()
 	m.booted()
-	if seen := l.end(); l.asked != len(l.failed) || l.refused > 0 {
+	seen := l.end()
+	if l.asked != len(l.failed) || l.refused > 0 {
 		t.Errorf("the real server has answered for the VIP by itself: %s", seen)
 	}
 	if after := m.server(); after != before || !strings.Contains(after, "192.0.2.100/32") {
@@ -99,7 +100,8 @@ func rpm(t *testing.T, m *machine, before string) {
 	savesRules(m)
 	pid := m.run("systemctl show -P MainPID drover")
 	said := m.run("rpm --upgrade --force" + options + "drover-*.rpm")
-	if now := m.run("systemctl is-active drover; systemctl show -P MainPID drover"); now == "active\n"+pid || !strings.HasPrefix(now, "active") {
+	now := m.run("systemctl is-active drover; systemctl show -P MainPID drover")
+	if now == "active\n"+pid || !strings.HasPrefix(now, "active") {
 		t.Errorf("after the upgrade the director is %s, was %s\n%s", now, pid, said)
 	}
 	m.run("rpm --erase" + options + "drover drover-ipvsadm")

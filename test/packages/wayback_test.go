@@ -30,7 +30,8 @@ func TestSlowReleasedWayBack(t *testing.T) {
 
 func testWayBack(t *testing.T, n *network, commit, version string) {
 	n.realServer("rs1", "192.0.2.11", vip, typed)
-	lvs1, lvs2 := newMachine(t, n, "lvs1", "192.0.2.1"), newMachine(t, n, "lvs2", "192.0.2.2")
+	lvs1 := newMachine(t, n, "lvs1", "192.0.2.1")
+	lvs2 := newMachine(t, n, "lvs2", "192.0.2.2")
 	const upgrade = "dpkg -i new/*.deb"
 	for m, priority := range map[*machine]string{lvs1: "150", lvs2: "100"} {
 		m.booted()
@@ -46,7 +47,9 @@ func testWayBack(t *testing.T, n *network, commit, version string) {
 	lvs1.run("set -e\nsystemctl enable --now drover\n" + byHand)
 	lvs1.wait("it has the VIP", func() error { _, err := lvs1.try("ip address | grep " + vip); return err })
 	n.answers(t, vip, "rs1")
-	before, alone, open := lvs1.run(rules), n.begin(vip), &load{stop: make(chan struct{})}
+	before := lvs1.run(rules)
+	alone := n.begin(vip)
+	open := &load{stop: make(chan struct{})}
 	open.readOn(t, n, vip)
 	lvs1.goBack(version)
 	n.answers(t, vip, "rs1")
@@ -67,10 +70,12 @@ func testWayBack(t *testing.T, n *network, commit, version string) {
 		lvs2.is("BACKUP")
 	}
 	n.finish()
-	if t.Log("the pair:", pair.end()); len(pair.failed) > 0 || pair.broken != nil {
+	t.Log("the pair:", pair.end())
+	if len(pair.failed) > 0 || pair.broken != nil {
 		t.Error("the clients of the pair have lost something")
 	}
-	if open.end(); open.broken == nil {
+	open.end()
+	if open.broken == nil {
 		t.Error("the guide says that one director alone loses its open connections, but this one went on")
 	}
 }

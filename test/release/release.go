@@ -41,7 +41,8 @@ func Program(t *testing.T, commit string) string {
 	}
 	var log bytes.Buffer
 	cmd := exec.Command("sh", "-ec", build, "build", commit)
-	cmd.Env, cmd.Stderr = append(os.Environ(), "CGO_ENABLED=0"), &log
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	cmd.Stderr = &log
 	folder, err := cmd.Output()
 	if err != nil {
 		t.Fatalf("build %s: %v\n%s", commit, err, &log)

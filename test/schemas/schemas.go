@@ -46,7 +46,8 @@ func Rounds(t *testing.T, db *sql.DB, others []*sql.DB, check func(*Generator)) 
 		}
 		g.Databases = nil
 		for seed := first; seed < min(first+perRound, end); seed++ {
-			g.Rand, g.names = rand.New(rand.NewPCG(seed, 0)), 0
+			g.Rand = rand.New(rand.NewPCG(seed, 0))
+			g.names = 0
 			g.schema(seed)
 		}
 		g.conn.Close()
@@ -57,7 +58,8 @@ func Rounds(t *testing.T, db *sql.DB, others []*sql.DB, check func(*Generator)) 
 	}
 	tried := len(g.accepted)
 	maps.DeleteFunc(g.accepted, func(_ string, ok bool) bool { return ok })
-	if t.Logf("of %d features, the server never accepted %q", tried, slices.Sorted(maps.Keys(g.accepted))); len(g.accepted) > tried/2 {
+	t.Logf("of %d features, the server never accepted %q", tried, slices.Sorted(maps.Keys(g.accepted)))
+	if len(g.accepted) > tried/2 {
 		t.Error("too few features were tested")
 	}
 }
@@ -172,7 +174,8 @@ func (g *Generator) vary(servers []*sql.DB) (chosen []string, undo func()) {
 		name, _, _ := strings.Cut(settings[i], "=")
 		for _, db := range servers {
 			if _, err := db.Exec("SET GLOBAL " + settings[i]); err == nil {
-				chosen, steps = append(chosen, settings[i]), append(steps, func() { _, _ = db.Exec("SET GLOBAL " + name + "=DEFAULT") })
+				chosen = append(chosen, settings[i])
+				steps = append(steps, func() { _, _ = db.Exec("SET GLOBAL " + name + "=DEFAULT") })
 			}
 		}
 	}

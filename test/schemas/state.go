@@ -50,7 +50,8 @@ func tryQuery(t *testing.T, conn *sql.Conn, text string) (lines []string, err er
 	defer rows.Close()
 	names, _ := rows.Columns()
 	for rows.Next() {
-		values, fields := make([]any, len(names)), make([]string, len(names))
+		values := make([]any, len(names))
+		fields := make([]string, len(names))
 		for i := range values {
 			values[i] = new(sql.NullString)
 		}
@@ -58,7 +59,8 @@ func tryQuery(t *testing.T, conn *sql.Conn, text string) (lines []string, err er
 			return nil, err
 		}
 		for i, v := range values {
-			if fields[i] = v.(*sql.NullString).String; !v.(*sql.NullString).Valid {
+			fields[i] = v.(*sql.NullString).String
+			if !v.(*sql.NullString).Valid {
 				fields[i] = "<null>"
 			}
 		}
@@ -99,7 +101,8 @@ var endOfTime = regexp.MustCompile(`(2038-01-19 03:14:07|2106-02-07 06:28:15)\.9
 // Read returns the state of a server. Without memory, it leaves out the rows of MEMORY tables, which no backup has.
 func Read(t *testing.T, db *sql.DB, memory bool) State {
 	t.Helper()
-	conn, state := open(t, db), State{}
+	conn := open(t, db)
+	state := State{}
 	defer conn.Close()
 	columns := map[string][]string{}
 	var tables [][]string
@@ -111,7 +114,8 @@ func Read(t *testing.T, db *sql.DB, memory bool) State {
 				f[6] = strings.ReplaceAll(f[6], "\t", `\t`) // as MariaDB 11.8 prints a default
 			}
 			name := quote(f[0]) + "." + quote(f[1])
-			switch state[name] = append(state[name], view+" "+strings.Join(f[2:], separator)); {
+			state[name] = append(state[name], view+" "+strings.Join(f[2:], separator))
+			switch {
 			case view == "tables" && (memory || f[3] != "MEMORY"):
 				tables = append(tables, []string{name, f[2]})
 			case view == "columns":

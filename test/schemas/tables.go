@@ -65,7 +65,8 @@ var (
 
 // table tries to make one table with rows, and reports whether the server has accepted it.
 func (g *Generator) table() bool {
-	name, engine := g.name(), cmp.Or(g.sometimes(2, g.engines...), "InnoDB")
+	name := g.name()
+	engine := cmp.Or(g.sometimes(2, g.engines...), "InnoDB")
 	features := []string{g.pick(keys...), g.sometimes(2, extras...), g.sometimes(2, tails...), engine}
 	if engine == "CSV" || engine == "ARCHIVE" {
 		features[0] = ""
@@ -80,8 +81,11 @@ func (g *Generator) table() bool {
 	var values [][]string
 	for range 1 + g.IntN(5) {
 		f := families[g.IntN(len(families))]
-		column, dataType, choices := g.name(), g.pick(strings.Split(f.types, "|")...), strings.Split(f.values, "|")
-		if features = append(features, dataType); f.text {
+		column := g.name()
+		dataType := g.pick(strings.Split(f.types, "|")...)
+		choices := strings.Split(f.values, "|")
+		features = append(features, dataType)
+		if f.text {
 			dataType += " " + g.sometimes(2, g.charsets...)
 		}
 		dataType += g.sometimes(4, " DEFAULT "+g.pick(choices...)) + g.sometimes(8, " INVISIBLE", " COMMENT '''羊'")
@@ -90,7 +94,9 @@ func (g *Generator) table() bool {
 		} else {
 			choices = append(choices, "NULL")
 		}
-		names, definitions, values = append(names, column), append(definitions, column+" "+dataType), append(values, choices)
+		names = append(names, column)
+		definitions = append(definitions, column+" "+dataType)
+		values = append(values, choices)
 	}
 	indexes := strings.ReplaceAll(features[0]+features[1], "COL", names[0])
 	if !g.try(fmt.Sprintf("CREATE TABLE %s (id INT NOT NULL, %s%s) ENGINE=%s %s", name, strings.Join(definitions, ", "), indexes, engine, features[2]), features...) {

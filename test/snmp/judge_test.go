@@ -41,7 +41,8 @@ func (s *side) walk(roots ...string) (values map[string]string, err error) {
 		}
 		text := strings.ReplaceAll(strings.ReplaceAll(string(out), s.folder, "FOLDER"), " \n.", "\n.")
 		for line := range strings.Lines(short.Replace(text)) {
-			if oid, value, ok := strings.Cut(strings.TrimSpace(line), " = "); ok && !strings.HasPrefix(value, "No ") {
+			oid, value, ok := strings.Cut(strings.TrimSpace(line), " = ")
+			if ok && !strings.HasPrefix(value, "No ") {
 				values[oid] = value
 			}
 		}
@@ -148,7 +149,8 @@ func (j *judge) walk(side int) (values map[string]string) {
 func (j *judge) compare(walks [2]map[string]string, traps [2][]string, want []string) (wrong []string) {
 	for _, line := range want {
 		oid, value, _ := strings.Cut(line, " = ")
-		if got, ok := walks[1][oid]; (!ok || got != value) && !slices.ContainsFunc(traps[1], func(trap string) bool { return strings.Contains(trap, line) }) {
+		got, ok := walks[1][oid]
+		if (!ok || got != value) && !slices.ContainsFunc(traps[1], func(trap string) bool { return strings.Contains(trap, line) }) {
 			wrong = append(wrong, "Drover lacks "+line)
 		}
 	}
@@ -166,7 +168,8 @@ func (j *judge) compare(walks [2]map[string]string, traps [2][]string, want []st
 		}
 	}
 	for trap, n := range surplus {
-		if how := map[bool]string{true: "extra", false: "missing"}[n > 0]; n != 0 && !j.allows(trap, how, "") {
+		how := map[bool]string{true: "extra", false: "missing"}[n > 0]
+		if n != 0 && !j.allows(trap, how, "") {
 			wrong = append(wrong, fmt.Sprintf("%s at keepalived (%d): %s", how, n, trap))
 		}
 	}

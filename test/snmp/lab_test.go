@@ -107,7 +107,9 @@ func (s *side) start(name, program string, args ...string) *exec.Cmd {
 	log := must.Get(os.OpenFile(s.path(name+".log"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644))
 	defer log.Close()
 	cmd := exec.Command(program, args...)
-	cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = log, log, &syscall.SysProcAttr{Setsid: true, Pdeathsig: unix.SIGTERM}
+	cmd.Stdout = log
+	cmd.Stderr = log
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Pdeathsig: unix.SIGTERM}
 	cmd.Env = append(os.Environ(), "SNMP_PERSISTENT_DIR="+s.path("persistent"), "TMPDIR="+s.folder)
 	s.here(func() { must.NoError(s, cmd.Start()) })
 	s.Cleanup(func() { stop(cmd) })
@@ -128,9 +130,12 @@ func (s *side) startSNMPD() {
 
 func (s *side) startDirector(conf string, flags ...string) {
 	s.write("keepalived.conf", conf)
-	program, args := "keepalived", []string{"-n", "-l", "-G", "-R", "-p", s.path("pid"), "-r", s.path("vrrp.pid"), "-c", s.path("check.pid"), "-b", s.path("bfd.pid")}
+	program := "keepalived"
+	args := []string{"-n", "-l", "-G", "-R", "-p", s.path("pid"), "-r", s.path("vrrp.pid"), "-c", s.path("check.pid"), "-b", s.path("bfd.pid")}
 	if s.name == "drover" {
-		if program, args = os.Getenv("DROVER"), []string{"director", "-l"}; program == "" {
+		program = os.Getenv("DROVER")
+		args = []string{"director", "-l"}
+		if program == "" {
 			program = s.path("drover")
 			must.NoError(s, binary.Install(program))
 		}

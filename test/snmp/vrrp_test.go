@@ -31,9 +31,13 @@ var vrrpDifferences = []difference{
 
 // advertise sends one advert from a neighbour. spoil, which may be nil, changes its bytes.
 func (s *side) advertise(a vrrp.Advert, spoil func([]byte)) {
-	link, from, to := 0, netip.MustParseAddr("192.0.2.2"), netip.MustParseAddr("224.0.0.18")
+	link := 0
+	from := netip.MustParseAddr("192.0.2.2")
+	to := netip.MustParseAddr("224.0.0.18")
 	if a.Version == 3 {
-		link, from, to = 1, netip.MustParseAddr("198.51.100.2"), netip.MustParseAddr("198.51.100.1")
+		link = 1
+		from = netip.MustParseAddr("198.51.100.2")
+		to = netip.MustParseAddr("198.51.100.1")
 	}
 	payload := a.Marshal(from, to, true)
 	if spoil != nil {
@@ -80,7 +84,8 @@ func TestVRRP(t *testing.T) {
 	j.step("faulty adverts", func(s *side) {
 		s.advertise(toSlow(251, "wrong"), nil)
 		open, quick := toSlow(251, ""), toSlow(251, "secret")
-		open.Auth, quick.Interval = vrrp.AuthNone, time.Second
+		open.Auth = vrrp.AuthNone
+		quick.Interval = time.Second
 		s.advertise(open, nil)
 		s.advertise(quick, nil)
 		s.advertise(toUnicast(251), func(b []byte) { b[6]++ })

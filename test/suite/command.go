@@ -55,7 +55,8 @@ func (c command) selects(t test) bool {
 	}
 	tags := strings.Split(c.flag("tags"), ",")
 	if machineScript.MatchString(string(c)) {
-		if tags = []string{"kernel61"}; t.builtWith() { // it needs no virtual machine
+		tags = []string{"kernel61"}
+		if t.builtWith() { // it needs no virtual machine
 			return false
 		}
 	}

@@ -61,7 +61,8 @@ func count(output io.Reader, log, progress io.Writer) *tally {
 			strings.HasPrefix(e.Output, "ok  \t") && !strings.Contains(e.Output, "[no tests to run]") {
 			fmt.Fprint(progress, strings.Replace(e.Output, module, "", 1))
 		}
-		if t.add(e); err != nil {
+		t.add(e)
+		if err != nil {
 			return t
 		}
 	}

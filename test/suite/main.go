@@ -54,7 +54,8 @@ func dispatch(ctx context.Context, args []string) error {
 	if len(args) == 0 {
 		return errUsage
 	}
-	mode, names := args[0], args[1:]
+	mode := args[0]
+	names := args[1:]
 	tests, err := findTests(".")
 	if err != nil {
 		return err
@@ -85,7 +86,8 @@ func dispatch(ctx context.Context, args []string) error {
 		r.seed = cmp.Or(*seed, 1+rand.Uint64N(1e9))
 		chosen, err = choose(plan, names, required, rotating, soakOnly)
 	case "list":
-		if chosen, err = choose(plan, names, required, rotating, soakOnly); err == nil {
+		chosen, err = choose(plan, names, required, rotating, soakOnly)
+		if err == nil {
 			list(r.out, chosen, measured, len(names) > 0)
 		}
 		return err

@@ -22,12 +22,15 @@ func (r *runner) report(results []result) error {
 	var total result
 	var bad int
 	for _, res := range results {
-		seed, took, text := "-", "-", string(res.Outcome)
+		seed := "-"
+		took := "-"
+		text := string(res.Outcome)
 		if res.Seed != 0 {
 			seed = strconv.FormatUint(res.Seed, 10)
 		}
 		if res.Outcome != notRun {
-			if took = minutes(res.Took); res.Commit != r.commit {
+			took = minutes(res.Took)
+			if res.Commit != r.commit {
 				text += " at " + res.Commit
 			}
 		}

@@ -34,7 +34,8 @@ type runner struct {
 func (r *runner) runAll(ctx context.Context, all []slice, resume bool) ([]result, error) {
 	results := make([]result, len(all))
 	for i, s := range all {
-		if results[i] = r.load(s.name); !resume || results[i].Outcome != passed {
+		results[i] = r.load(s.name)
+		if !resume || results[i].Outcome != passed {
 			results[i] = result{Name: s.name, Outcome: notRun}
 			if err := r.store(results[i]); err != nil {
 				return nil, err
@@ -69,7 +70,8 @@ func (r *runner) run(ctx context.Context, s slice) result {
 	case len(res.failures) > 0:
 		res.Outcome = failed
 	case ctx.Err() != nil:
-		res.Outcome, res.skipped = stopped, nil
+		res.Outcome = stopped
+		res.skipped = nil
 	case len(res.skipped) > 0:
 		res.Outcome = incomplete
 	default:
@@ -94,7 +96,8 @@ func (r *runner) runCommands(ctx context.Context, s slice, res *result) error {
 		s.prepare = append(run(command("make -s "+s.needs)), s.prepare...)
 	}
 	for _, c := range s.prepare {
-		if res.add(r.execute(ctx, c, deadline, log)); len(res.failures) > 0 {
+		res.add(r.execute(ctx, c, deadline, log))
+		if len(res.failures) > 0 {
 			return nil
 		}
 	}
@@ -144,7 +147,8 @@ func (r *runner) execute(ctx context.Context, c command, deadline time.Time, log
 // runGroup runs a program in a process group of its own. When ctx ends, it interrupts the group, and later kills it.
 func runGroup(ctx context.Context, argv []string, output io.Writer) error {
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
-	cmd.Stdout, cmd.Stderr = output, output
+	cmd.Stdout = output
+	cmd.Stderr = output
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGINT) }
 	cmd.WaitDelay = grace

@@ -81,10 +81,12 @@ func TestResume(t *testing.T) {
 	equal(t, "at first", []outcome{failed, passed}, outcomes(results))
 
 	must.NoError(t, os.Rename("17", "later"))
-	r.seed, r.commit = 8, "new"
+	r.seed = 8
+	r.commit = "new"
 	results, err = r.runAll(t.Context(), all, true)
 	must.NoError(t, err)
-	results[0].Took, results[1].Took = time.Second, 725*time.Second
+	results[0].Took = time.Second
+	results[1].Took = 725 * time.Second
 	out.Reset()
 	must.NoError(t, r.report(results))
 	equal(t, "table", `slice                        seed    time  result

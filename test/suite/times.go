@@ -90,7 +90,8 @@ func record(file, results string, all []slice) error {
 			res := stored.load(s.name)
 			if res.Outcome == passed && res.Digest == s.digest() && res.Began.After(newest) {
 				newest = res.Began
-				took, ok = res.Took, true
+				took = res.Took
+				ok = true
 			}
 		}
 

@@ -112,7 +112,8 @@ func (c *cluster) explainOne(f lab.Family, port int) {
 	})
 	server, err := c.askFromPort(lab.Client, port, c.vip(f, 80), limit)
 	must.NoError(c.t, err)
-	if want := c.rip(server, f, c.serverPort()); e.Verdict != "forward" || e.Server != want || e.Known || len(e.Choices) != 3 {
+	want := c.rip(server, f, c.serverPort())
+	if e.Verdict != "forward" || e.Server != want || e.Known || len(e.Choices) != 3 {
 		c.t.Errorf("%s: %+v, and the server was %s", packet, e, want)
 	}
 	chosen := 0
@@ -145,7 +146,8 @@ func TestSlowExplainDevice(t *testing.T) {
 	f := lab.V4
 	c.ipvsadm("-A -t " + c.vip(f, 81))
 	c.ipvsadm("-a -t " + c.vip(f, 81) + " -r 198.51.100.99 -m")
-	if e := c.explain("tcp " + c.clientAddress(f, 20000) + " " + c.vip(f, 81)); e.Device != "eth1" || !strings.Contains(e.Advice, "MAC") {
+	e := c.explain("tcp " + c.clientAddress(f, 20000) + " " + c.vip(f, 81))
+	if e.Device != "eth1" || !strings.Contains(e.Advice, "MAC") {
 		t.Errorf("to a silent server: %+v", e)
 	}
 	c.balance(f, "rs1")
@@ -283,7 +285,8 @@ func (c *cluster) whileAsking(line string, port int) string {
 	if _, err := c.askFromPort(lab.Client, port, c.vip(lab.V4, 80), limit); err != nil {
 		c.t.Error(err)
 	}
-	if <-done; err != nil {
+	<-done
+	if err != nil {
 		c.t.Fatal(err)
 	}
 	return text

@@ -52,15 +52,18 @@ func TestSlowLoadAgreesWithLogs(t *testing.T) {
 		Succeeded int
 		Servers   []struct{ Count int }
 	}
-	if err := json.Unmarshal([]byte(output[max(0, strings.Index(output, "{")):]), &r); err != nil || r.Succeeded != 300 || len(r.Servers) != len(logs) {
+	err := json.Unmarshal([]byte(output[max(0, strings.Index(output, "{")):]), &r)
+	if err != nil || r.Succeeded != 300 || len(r.Servers) != len(logs) {
 		t.Fatalf("want 300 answers from three servers, got %v:\n%s", err, output)
 	}
 	eventually(t, time.Minute, func() string { // nginx logs after it has answered
 		var total int
 		for i, file := range logs {
 			log, _ := os.ReadFile(file) // a missing log has no lines
-			logged, counted := strings.Count(string(log), "\n"), r.Servers[i].Count
-			if total += logged; counted > logged || counted < logged-5 { // a SYN can overtake its port's reset
+			logged := strings.Count(string(log), "\n")
+			counted := r.Servers[i].Count
+			total += logged
+			if counted > logged || counted < logged-5 { // a SYN can overtake its port's reset
 				return fmt.Sprintf("%s has logged %d requests, and drover load has counted %d", lab.Servers[i], logged, counted)
 			}
 		}

@@ -125,7 +125,8 @@ func (c *cluster) echo(f lab.Family, text string) (string, error) {
 	deadline, _ := ctx.Deadline()
 	answer := make([]byte, 1500)
 	_, errWrite := conn.Write([]byte(text))
-	n, err := 0, errors.Join(errWrite, conn.SetDeadline(deadline))
+	n := 0
+	err = errors.Join(errWrite, conn.SetDeadline(deadline))
 	if err == nil {
 		n, err = conn.Read(answer)
 	}

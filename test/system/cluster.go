@@ -209,7 +209,8 @@ func quickest(most time.Duration, do func()) time.Duration {
 	for range 5 {
 		begin := time.Now()
 		do()
-		if best = min(best, time.Since(begin)); best <= most {
+		best = min(best, time.Since(begin))
+		if best <= most {
 			break
 		}
 	}

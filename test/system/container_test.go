@@ -31,7 +31,8 @@ func TestSlowContainer(t *testing.T) {
 	must.NoError(t, os.WriteFile(file, []byte(site.Keepalived()), 0o644))
 	var log strings.Builder
 	director := exec.Command("sh", "-ec", containerStart, "sh", program, "director", "-f", file)
-	director.Stdout, director.Stderr = &log, &log
+	director.Stdout = &log
+	director.Stderr = &log
 	director.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID, Unshareflags: syscall.CLONE_NEWNS}
 	must.NoError(t, site.Director.Do(director.Start))
 	t.Cleanup(func() {

@@ -93,7 +93,8 @@ func (c *cluster) connectUntilRemoval(f lab.Family, release func()) {
 		}
 		for range lab.Servers { // round robin: one for each
 			requests.Go(func() {
-				if server, _, err := c.ask(http.MethodGet, c.url(f, "/"), nil); err != nil || server == "rs2" {
+				server, _, err := c.ask(http.MethodGet, c.url(f, "/"), nil)
+				if err != nil || server == "rs2" {
 					c.t.Errorf("a connection after the fault: server %q, error %v", server, err)
 				}
 			})

@@ -21,12 +21,16 @@ func pool(c lab.Config, more string, servers ...int) string {
 }
 
 func poolOf(c lab.Config, f lab.Family, more string, servers ...int) string {
-	kind, back, port := "DR", map[lab.Family]string{lab.V4: "192.0.2.1", lab.V6: "2001:db8:2::1"}, 80
+	kind := "DR"
+	back := map[lab.Family]string{lab.V4: "192.0.2.1", lab.V6: "2001:db8:2::1"}
+	port := 80
 	switch c.Mode {
 	case lab.NAT:
-		kind, port = "NAT", 8080
+		kind = "NAT"
+		port = 8080
 	case lab.FNAT:
-		kind, port = "FNAT", 8080
+		kind = "FNAT"
+		port = 8080
 	case lab.TUN:
 		kind = "TUN type gue port 6080"
 	}
@@ -48,7 +52,8 @@ func directed(t *testing.T, cfg lab.Config, text string) (*cluster, string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
-	cfg.Keepalived, cfg.Family = file, cmp.Or(cfg.Family, lab.V4)
+	cfg.Keepalived = file
+	cfg.Family = cmp.Or(cfg.Family, lab.V4)
 	return newCluster(t, cfg), file
 }
 

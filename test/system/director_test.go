@@ -244,7 +244,8 @@ func TestDirectorReload(t *testing.T) {
 		}
 	}
 	eventually(t, limit, func() string { // nothing says that the reload by SIGHUP is over
-		if got := c.ipvsadm("-Sn"); !strings.Contains(got, "192.0.2.200:80 -s wlc") || strings.Contains(got, ":8080") {
+		got := c.ipvsadm("-Sn")
+		if !strings.Contains(got, "192.0.2.200:80 -s wlc") || strings.Contains(got, ":8080") {
 			return "services after the reloads:\n" + got
 		}
 		return ""
@@ -273,7 +274,8 @@ func TestSlowReloadUnderLoad(t *testing.T) {
 		}
 		return all
 	}
-	before, forwarded := lost(), c.counter("forward", "route")
+	before := lost()
+	forwarded := c.counter("forward", "route")
 	stop, sent := c.steady(lab.V4, 10_000)
 	for i := range 20 {
 		text := pool(cfg, "", 1, 2, 3)

@@ -51,7 +51,8 @@ func TestSlowEncodings(t *testing.T) {
 	shows := func(command, want string) {
 		t.Helper()
 		eventually(t, limit, func() string {
-			if out := c.run(lab.Director, "sh "+write("command", command+" || true")); !strings.Contains(out, want) || !utf8.ValidString(out) {
+			out := c.run(lab.Director, "sh "+write("command", command+" || true"))
+			if !strings.Contains(out, want) || !utf8.ValidString(out) {
 				return command + ": want UTF-8 with " + want + ":\n" + out
 			}
 			return ""

@@ -34,7 +34,8 @@ func TestSlowFlood(t *testing.T) {
 	sessions := c.openAll(f, 1000)
 	memory := c.status().MemoryBytes
 	stop, sent := c.flood(f)
-	served, begin := 0, time.Now()
+	served := 0
+	begin := time.Now()
 	atLimit := func() bool { return served%50 == 0 && c.counter("forward", "stateless") > 0 }
 	for time.Since(begin) < longer(floodTime) || served < 100 || !atLimit() && time.Since(begin) < 6*floodTime {
 		if _, _, err := c.ask("GET", c.url(f, "/"), nil); err != nil {
@@ -42,7 +43,8 @@ func TestSlowFlood(t *testing.T) {
 			break
 		}
 		served++
-		if s := sessions[served%len(sessions)]; served%10 == 0 {
+		s := sessions[served%len(sessions)]
+		if served%10 == 0 {
 			if err := s.post(10); err != nil {
 				t.Errorf("an established connection, in the flood: %v", err)
 				break
@@ -84,7 +86,8 @@ func (c *cluster) flood(f lab.Family) (stop func(), sent *atomic.Int64) { return
 func (c *cluster) steady(f lab.Family, rate int) (stop func(), sent *atomic.Int64) {
 	c.t.Helper()
 	raw := c.rawSocket(lab.Client)
-	from, to := c.Topology.Addr(lab.Client, f), c.Topology.VIP(f)
+	from := c.Topology.Addr(lab.Client, f)
+	to := c.Topology.VIP(f)
 	gate := net.HardwareAddr(c.portOn(lab.Gate, c.port(lab.Client).Network).MAC)
 	frame := synFrame(net.HardwareAddr(c.port(lab.Client).MAC), gate, from.As4(), to.As4(), 80)
 	done := make(chan struct{})
@@ -94,7 +97,8 @@ func (c *cluster) steady(f lab.Family, rate int) (stop func(), sent *atomic.Int6
 		random := rand.New(rand.NewPCG(1, 2))
 		begin := time.Now()
 		for {
-			if due := time.Duration(sent.Load()) * time.Second; rate > 0 {
+			due := time.Duration(sent.Load()) * time.Second
+			if rate > 0 {
 				time.Sleep(due/time.Duration(rate) - time.Since(begin))
 			}
 			select {
@@ -125,12 +129,15 @@ func synFrame(source, destination net.HardwareAddr, from, to [4]byte, port uint1
 	copy(frame, destination)
 	copy(frame[6:], source)
 	binary.BigEndian.PutUint16(frame[12:], 0x0800)
-	frame[14], frame[22], frame[23] = 0x45, 64, 6
+	frame[14] = 0x45
+	frame[22] = 64
+	frame[23] = 6
 	binary.BigEndian.PutUint16(frame[16:], 40)
 	copy(frame[26:], from[:])
 	copy(frame[30:], to[:])
 	binary.BigEndian.PutUint16(frame[36:], port)
-	frame[46], frame[47] = 0x50, 0x02
+	frame[46] = 0x50
+	frame[47] = 0x02
 	binary.BigEndian.PutUint16(frame[48:], 65535)
 	return frame
 }

@@ -89,7 +89,8 @@ func TestSlowForecast(t *testing.T) {
 	t.Logf("foretold: %v", want)
 	c.direct(file)
 	eventually(t, limit, func() string {
-		got, s := map[string]string{}, c.snapshot()
+		got := map[string]string{}
+		s := c.snapshot()
 		for _, r := range s.VRRP {
 			if r.State == "FAULT" || r.State == "INIT" {
 				got[r.Name] = r.State
@@ -121,7 +122,8 @@ func TestSlowReleasedForecast(t *testing.T) {
 	} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			old, cfg := release.Program(t, row.commit), lab.Config{Mode: lab.DR, Family: lab.V4}
+			old := release.Program(t, row.commit)
+			cfg := lab.Config{Mode: lab.DR, Family: lab.V4}
 			c := newCluster(t, cfg)
 			file := writeLines(t, "global_defs {;script_user root;enable_script_security;};vrrp_track_process p {;process no-such;};"+
 				"vrrp_instance A {;interface eth0;virtual_router_id 1;version 3;advert_int 0.1;virtual_ipaddress {;192.0.2.150;};track_process {;p;};};"+

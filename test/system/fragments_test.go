@@ -122,7 +122,8 @@ func (c *cluster) echoInOrder(f lab.Family, n int) {
 
 func (c *cluster) echoReversed(f lab.Family, n int) {
 	c.t.Helper()
-	conn, raw := c.secondSocket(f), c.rawSocket(lab.Client)
+	conn := c.secondSocket(f)
+	raw := c.rawSocket(lab.Client)
 	defer raw.Close()
 	from := conn.LocalAddr().(*net.UDPAddr).AddrPort()
 	to := conn.RemoteAddr().(*net.UDPAddr).AddrPort()
@@ -157,7 +158,8 @@ func (c *cluster) fragments(from, to netip.AddrPort, id uint32, payload []byte, 
 	}
 	var ip gopacket.NetworkLayer = v4
 	if from.Addr().Is6() {
-		ip, ethernet.EthernetType = v6, layers.EthernetTypeIPv6
+		ip = v6
+		ethernet.EthernetType = layers.EthernetTypeIPv6
 	}
 	udp := &layers.UDP{SrcPort: layers.UDPPort(from.Port()), DstPort: layers.UDPPort(to.Port())}
 	if err := udp.SetNetworkLayerForChecksum(ip); err != nil {
@@ -178,7 +180,8 @@ func (c *cluster) fragments(from, to netip.AddrPort, id uint32, payload []byte, 
 			header := &layers.IPv6Fragment{NextHeader: layers.IPProtocolUDP, FragmentOffset: uint16(at / 8), MoreFragments: more, Identification: id}
 			err = gopacket.SerializeLayers(buffer, options, ethernet, v6, fragmentHeader(header), gopacket.Payload(part))
 		} else {
-			v4.FragOffset, v4.Flags = uint16(at/8), 0
+			v4.FragOffset = uint16(at / 8)
+			v4.Flags = 0
 			if more {
 				v4.Flags = layers.IPv4MoreFragments
 			}

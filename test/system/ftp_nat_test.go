@@ -136,7 +136,8 @@ func (s strictFTP) passive(way, command string) (net.Conn, error) {
 		return nil, err
 	}
 	var high, port uint16
-	if _, list, _ := strings.Cut(text, "("); way == "EPSV" {
+	_, list, _ := strings.Cut(text, "(")
+	if way == "EPSV" {
 		_, err = fmt.Sscanf(list, "|||%d|)", &port)
 	} else {
 		_, err = fmt.Sscanf(list, withCommas(s.remote)+",%d,%d)", &high, &port)

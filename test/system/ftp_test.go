@@ -27,7 +27,8 @@ func (c *cluster) serveFTP(node string) {
 			c.t.Error(err)
 		}
 	})
-	files, empty := filepath.Join(root, "files"), filepath.Join(root, "empty")
+	files := filepath.Join(root, "files")
+	empty := filepath.Join(root, "empty")
 	config := fmt.Sprintf(`listen=NO
 listen_ipv6=YES
 background=NO
@@ -49,7 +50,8 @@ xferlog_enable=NO
 	must.NoError(c.t, err)
 	var output bytes.Buffer
 	cmd := exec.Command("vsftpd", filepath.Join(root, "vsftpd.conf"))
-	cmd.Stdout, cmd.Stderr = &output, &output
+	cmd.Stdout = &output
+	cmd.Stderr = &output
 	must.NoError(c.t, c.Do(node, cmd.Start))
 	c.t.Cleanup(func() {
 		if err := cmd.Process.Kill(); err != nil {

@@ -173,7 +173,8 @@ http {
 	t.Cleanup(func() { _ = nginx.Wait() }) // the context has killed it
 	for _, f := range []lab.Family{lab.V4, lab.V6} {
 		c.awaitOutput("ipvsadm -Ln -t "+c.vip(f, httpPort), "FullNat", true) // with alpha, only after a check has passed
-		if got, err := c.clientSeen(f, httpPort); err != nil || got != c.Topology.Addr(lab.Client, f).String() {
+		got, err := c.clientSeen(f, httpPort)
+		if err != nil || got != c.Topology.Addr(lab.Client, f).String() {
 			t.Errorf("%s: nginx saw %q, %v", f, got, err)
 		}
 	}

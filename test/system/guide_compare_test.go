@@ -35,7 +35,8 @@ var (
 // joinEvents puts an event that was wrapped on one line.
 func joinEvents(lines []string) (joined []string) {
 	for _, line := range lines {
-		if last := len(joined) - 1; last >= 0 && clock.MatchString(joined[last]) && strings.HasPrefix(line, strings.Repeat(" ", len("15:04:05.000  "))) {
+		last := len(joined) - 1
+		if last >= 0 && clock.MatchString(joined[last]) && strings.HasPrefix(line, strings.Repeat(" ", len("15:04:05.000  "))) {
 			joined[last] += " " + strings.TrimSpace(line)
 		} else {
 			joined = append(joined, line)
@@ -135,7 +136,8 @@ func fitsWithGaps(want, got []string) bool {
 func common(list, other []string) (found []string) {
 	for _, line := range list {
 		if i := slices.Index(other, line); i >= 0 {
-			found, other = append(found, line), other[i+1:]
+			found = append(found, line)
+			other = other[i+1:]
 		}
 	}
 	return found

@@ -87,12 +87,15 @@ func readFences(t *testing.T, page string) []fence {
 		t.Fatal(err)
 	}
 	var all []fence
-	inside, marks := false, map[string]string{}
+	inside := false
+	marks := map[string]string{}
 	for i, line := range strings.Split(string(text), "\n") {
 		switch mark := fenceMark.FindStringSubmatch(line); {
 		case strings.HasPrefix(line, "```"):
-			if inside = !inside; inside {
-				all, marks = append(all, fence{line: i + 1, marks: marks}), map[string]string{}
+			inside = !inside
+			if inside {
+				all = append(all, fence{line: i + 1, marks: marks})
+				marks = map[string]string{}
 			}
 		case inside:
 			all[len(all)-1].lines = append(all[len(all)-1].lines, strings.TrimRight(line, " "))

@@ -55,7 +55,8 @@ func follow(t *testing.T, page string) {
 		}
 		var fresh []string
 		for _, c := range f.commands() {
-			if printed := r.do(c); c.command != f.marks["first"] {
+			printed := r.do(c)
+			if c.command != f.marks["first"] {
 				fresh = append(append(fresh, c.String()), printed...)
 			}
 		}

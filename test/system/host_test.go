@@ -96,7 +96,8 @@ func (h *changingHost) change(steps int) {
 		h.t.Log(time.Now().Format(time.TimeOnly), c.name, port.Interface)
 		if undo := c.do(h, port); undo != nil {
 			h.awaitHonest(c.name)
-			if meanwhile := oneOf(h.random, harmlessChanges...); h.random.IntN(2) == 0 {
+			meanwhile := oneOf(h.random, harmlessChanges...)
+			if h.random.IntN(2) == 0 {
 				h.t.Log("meanwhile:", meanwhile.name)
 				meanwhile.do(h, port)
 			}
@@ -170,7 +171,8 @@ func (h *changingHost) unserved() string {
 		if err != nil {
 			return err.Error()
 		}
-		if seen[server] = true; len(seen) == len(lab.Servers) {
+		seen[server] = true
+		if len(seen) == len(lab.Servers) {
 			return ""
 		}
 	}

@@ -27,7 +27,8 @@ func TestSlowGoInstall(t *testing.T) {
 		return strings.TrimSpace(string(out))
 	}
 	const module = "github.com/drover-lvs/drover"
-	commit, clone := output(".", "git", "rev-parse", "HEAD"), filepath.Join(folder, "drover.git")
+	commit := output(".", "git", "rev-parse", "HEAD")
+	clone := filepath.Join(folder, "drover.git")
 	output(".", "git", "clone", "--quiet", "--bare", output(".", "git", "rev-parse", "--git-common-dir"), clone)
 	output(clone, "git", "branch", "--force", "installed", commit)
 
@@ -44,14 +45,16 @@ func TestSlowGoInstall(t *testing.T) {
 	}
 	t.Cleanup(func() { // its files can't be written to
 		clean := exec.Command(install.Path, "clean", "-modcache")
-		clean.Dir, clean.Env = folder, install.Env
+		clean.Dir = folder
+		clean.Env = install.Env
 		if out, err := clean.CombinedOutput(); err != nil {
 			t.Errorf("%v\n%s", err, out)
 		}
 	})
 
 	demo := exec.CommandContext(t.Context(), filepath.Join(folder, "drover"), "demo", "--mode", "dr", "--name", labPrefix()+"installed")
-	demo.Dir, demo.Env = folder, append(os.Environ(), "HOME="+folder)
+	demo.Dir = folder
+	demo.Env = append(os.Environ(), "HOME="+folder)
 	if out, err := demo.CombinedOutput(); err != nil {
 		t.Errorf("drover demo: %v\n%s", err, out)
 	}

@@ -46,7 +46,8 @@ func TestSlowSaveRestore(t *testing.T) {
 	check(t, "save after restore", first, c.run(lab.Director, "drover save"))
 	broken := strings.Replace(first, "mark add --mark 7", "mark add --mark seven", 1)
 	must.NoError(t, os.WriteFile(file, []byte(broken), 0o600))
-	if _, err := c.try(lab.Director, "drover restore "+file); err == nil || !strings.Contains(err.Error(), "seven") {
+	_, err := c.try(lab.Director, "drover restore "+file)
+	if err == nil || !strings.Contains(err.Error(), "seven") {
 		t.Errorf("a mark that is no number: %v", err)
 	}
 	check(t, "save after a restore that was refused", first, c.run(lab.Director, "drover save"))
@@ -81,7 +82,8 @@ func TestSlowFirewallImport(t *testing.T) {
 	}
 	check(t, "rules after a dry run", before, c.run(lab.Director, "drover acl list"))
 	c.run(lab.Director, "iptables-nft -I INPUT -m limit --limit 5/s -j ACCEPT")
-	if _, err := c.try(lab.Director, "drover acl import"); err == nil || !strings.Contains(err.Error(), "INPUT rule 1: it matches what Drover can't (limit)") {
+	_, err := c.try(lab.Director, "drover acl import")
+	if err == nil || !strings.Contains(err.Error(), "INPUT rule 1: it matches what Drover can't (limit)") {
 		t.Errorf("import with a rate limit: %v", err)
 	}
 	check(t, "rules after an import that can't read a rule", before, c.run(lab.Director, "drover acl list"))

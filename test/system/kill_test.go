@@ -114,7 +114,8 @@ func (c *cluster) tidy(f lab.Family) time.Duration {
 	c.t.Helper()
 	begin := time.Now()
 	for _, undo := range c.undo(f) {
-		if _, err := c.try(lab.Director, undo); err != nil && !strings.Contains(err.Error(), "exit status 255") {
+		_, err := c.try(lab.Director, undo)
+		if err != nil && !strings.Contains(err.Error(), "exit status 255") {
 			c.t.Errorf("outside of the storm: %v", err)
 		}
 	}

@@ -34,7 +34,8 @@ func (c *cluster) typed(user uint32, line string) outcome {
 	var stdout, stderr bytes.Buffer
 	fields := strings.Fields(line)
 	cmd := c.Command(c.t.Context(), fields[0], fields[1:]...)
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	cmd.Stdout = &stdout
+	cmd.Stderr = &stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: user, Gid: user}}
 	err := c.Start(lab.Director, cmd)
 	if err == nil {
@@ -71,7 +72,8 @@ func (c *cluster) footprint() footprint {
 			}
 			for _, ingress := range []bool{true, false} {
 				place, errFind := pins.FindTC(pins.TCHook{To: pins.Interface{Index: l.Attrs().Index}, Ingress: ingress}, "/none")
-				if err = errors.Join(err, errFind); len(place.Before) > 0 {
+				err = errors.Join(err, errFind)
+				if len(place.Before) > 0 {
 					found.TC = slices.Compact(append(found.TC, l.Attrs().Name))
 				}
 			}
@@ -181,7 +183,8 @@ func TestSlowLoadRefused(t *testing.T) {
 			"remove it, or use --hook tc\n", "theirs", id)
 		check(t, "load", outcome{1, "", want}, c.typed(root, "drover datapath load --hook xdp"))
 		check(t, "footprint", fresh, c.footprint())
-		if got := c.typed(root, "drover datapath load -i eth0,tun0,eth1"); got.Status != 0 || !strings.Contains(got.Stderr, "tun0") {
+		got := c.typed(root, "drover datapath load -i eth0,tun0,eth1")
+		if got.Status != 0 || !strings.Contains(got.Stderr, "tun0") {
 			t.Errorf("load: %+v, want only a warning about tun0", got)
 		}
 		c.balance(lab.V4, "rs1")

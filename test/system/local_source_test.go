@@ -40,7 +40,8 @@ func TestSlowLocalSources(t *testing.T) {
 func (c *cluster) localSources(f lab.Family) {
 	c.balance(f, lab.Director, "rs1", "rs2")
 	c.balanceEcho(f, "rs1")
-	vip, own := c.Topology.VIP(f), c.Topology.Addr(lab.Director, f)
+	vip := c.Topology.VIP(f)
+	own := c.Topology.Addr(lab.Director, f)
 	answers := func(from netip.Addr) []string {
 		var names []string
 		for range 3 {
@@ -83,7 +84,8 @@ func (c *cluster) sendFromDirector(from netip.Addr, to string, data []byte) (con
 // uploadFromDirector sends full segments, which must fit into a tunnel.
 func (c *cluster) uploadFromDirector(f lab.Family) {
 	c.t.Helper()
-	if got := c.outcome(lab.Director, c.url(f, "/"), bytes.NewReader(make([]byte, 100_000))); got != "rs1" && got != "rs2" {
+	got := c.outcome(lab.Director, c.url(f, "/"), bytes.NewReader(make([]byte, 100_000)))
+	if got != "rs1" && got != "rs2" {
 		c.t.Errorf("%s: an upload: %s", f, got)
 	}
 }

@@ -100,7 +100,8 @@ func TestLocalServer(t *testing.T) {
 						timeout = time.Second
 					}
 					server, err := c.askFrom(node, c.vip(f, 80), timeout)
-					if want := node == lab.Director || test.remote; (err == nil) != want || want && server != lab.Director {
+					want := node == lab.Director || test.remote
+					if (err == nil) != want || want && server != lab.Director {
 						t.Errorf("%s from the %s: %q, %v, want an answer: %t", f, node, server, err, want)
 					}
 				}
@@ -167,7 +168,8 @@ func localClient(t *testing.T, xdp bool) {
 		}
 		c.echoToDirector(f)
 		c.ipvsadm("-A -t " + c.vip(f, 81))
-		if _, err := c.askFrom(lab.Director, c.vip(f, 81), limit); err == nil || !strings.Contains(err.Error(), "refused") {
+		_, err := c.askFrom(lab.Director, c.vip(f, 81), limit)
+		if err == nil || !strings.Contains(err.Error(), "refused") {
 			t.Errorf("%s: a service without servers: %v, want refused", f, err)
 		}
 	}

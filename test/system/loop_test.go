@@ -159,7 +159,8 @@ func (r report) String() string {
 	if len(r.failures) == 0 {
 		return fmt.Sprintf("%d requests, none failed", r.requests)
 	}
-	first, last := r.failures[0], r.failures[len(r.failures)-1]
+	first := r.failures[0]
+	last := r.failures[len(r.failures)-1]
 	return fmt.Sprintf("%d requests, %d failed, which is %v of the time; sent within %v",
 		r.requests, len(r.failures), r.lost().Round(time.Millisecond),
 		(last.sent - first.sent + loopInterval).Round(time.Millisecond))

@@ -46,7 +46,8 @@ func runTests(m *testing.M) (status int, err error) {
 		return 1, err
 	}
 	defer func() { err = errors.Join(err, leftBehind(), run.End()) }()
-	program, runFolder = filepath.Join(run.Folder(), "drover"), run.RunFolder()
+	program = filepath.Join(run.Folder(), "drover")
+	runFolder = run.RunFolder()
 	install := binary.Install
 	if *race {
 		install = binary.InstallWithRaceDetector

@@ -93,13 +93,16 @@ const allIsWell = "All is well"
 
 // diagnose waits until the doctor and the verdict report a mistake whose symptom is there. It logs how long each took.
 func (c *cluster) diagnose(row mistakeRow, made time.Time) {
-	want, director := diagnoses[row.name], c.Topology.DirectorNodes()[0]
-	runs, traffic := 0, row.look
+	want := diagnoses[row.name]
+	director := c.Topology.DirectorNodes()[0]
+	runs := 0
+	traffic := row.look
 	if want.code == "nopreempt_ignored" { // its look restarts the director, which would never get to its first examination
 		traffic = (*cluster).visitors
 	}
 	eventually(c.t, limit, func() string {
-		if runs++; runs > 1 {
+		runs++
+		if runs > 1 {
 			traffic(c) // clients keep coming
 		}
 		findings, _ := c.examine(director)

@@ -137,7 +137,8 @@ func priority(c *cluster) string {
 
 // failBack lets director2 take over, starts director1 again, and waits until it has the VIP back.
 func failBack(c *cluster) string {
-	if text, err := os.ReadFile(c.DirectorFile(lab.Directors[0])); err != nil || !strings.Contains(string(text), "nopreempt") {
+	text, err := os.ReadFile(c.DirectorFile(lab.Directors[0]))
+	if err != nil || !strings.Contains(string(text), "nopreempt") {
 		return "preemption is wanted"
 	}
 	for _, step := range []struct {

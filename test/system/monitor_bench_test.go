@@ -106,7 +106,8 @@ func (c *watchedSite) costOfReaders(readers int, encoding string, seconds int) (
 		go func() {
 			for buffer := make([]byte, 1<<18); ; {
 				n, err := answer.Body.Read(buffer)
-				if received.Add(int64(n)); err != nil {
+				received.Add(int64(n))
+				if err != nil {
 					return
 				}
 			}

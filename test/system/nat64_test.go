@@ -53,10 +53,13 @@ func (c *cluster) balance64(protocol string, port, serverPort uint16) {
 // must cut them, because DNS servers ignore "fragmentation needed".
 func (c *cluster) echoFragments64() {
 	c.t.Helper()
-	conn, sent, answer := c.echoSocket(lab.V6), random(largeDatagram), make([]byte, 2*largeDatagram)
+	conn := c.echoSocket(lab.V6)
+	sent := random(largeDatagram)
+	answer := make([]byte, 2*largeDatagram)
 	eventually(c.t, limit, func() string {
 		_, err := conn.Write(sent)
-		n, errRead := 0, conn.SetReadDeadline(time.Now().Add(300*time.Millisecond))
+		n := 0
+		errRead := conn.SetReadDeadline(time.Now().Add(300 * time.Millisecond))
 		if errRead == nil {
 			n, errRead = conn.Read(answer)
 		}
@@ -84,7 +87,8 @@ func (c *cluster) refused64() {
 	}
 	defer conn.Close()
 	_, err = conn.Write([]byte("anyone?"))
-	if err = errors.Join(err, conn.SetDeadline(time.Now().Add(echoTimeout))); err == nil {
+	err = errors.Join(err, conn.SetDeadline(time.Now().Add(echoTimeout)))
+	if err == nil {
 		_, err = conn.Read(make([]byte, 1))
 	}
 	if !errors.Is(err, syscall.ECONNREFUSED) {

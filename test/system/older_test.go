@@ -134,7 +134,8 @@ func (c *cluster) reloaded(old string) {
 		return ""
 	})
 	eventually(c.t, limit, func() string {
-		s, want := c.snapshot(), "its data path has a wrong state for "+c.Topology.VIP(lab.V4).String()
+		s := c.snapshot()
+		want := "its data path has a wrong state for " + c.Topology.VIP(lab.V4).String()
 		if len(s.VRRP) != 1 || len(s.VRRP[0].Alarms) != 1 || !strings.Contains(s.VRRP[0].Alarms[0].What, want) {
 			return fmt.Sprintf("no alarm that says %q: %+v", want, s.VRRP)
 		}

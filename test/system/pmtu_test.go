@@ -67,7 +67,8 @@ func TestSlowOuterFragments(t *testing.T) {
 	c.narrowServer(lab.V4, "rs1", 600)
 	for _, kind := range tunnels {
 		for _, f := range families {
-			before, name := c.counted("rs1"), "-t "+c.vip(f, httpPort)
+			before := c.counted("rs1")
+			name := "-t " + c.vip(f, httpPort)
 			c.ipvsadm("-C")
 			c.ipvsadm("-A " + name)
 			c.ipvsadm("-a " + name + " -r " + c.rip("rs1", lab.V4, httpPort) + " " + kind.how)
@@ -103,12 +104,14 @@ func (c *cluster) throughNarrow(f lab.Family, server string, mtu int) {
 // ICMP to the director. In the others it is the director's own.
 func (c *cluster) narrowServer(f lab.Family, server string, mtu int) {
 	c.t.Helper()
-	node, iface := lab.Director, "eth0"
+	node := lab.Director
+	iface := "eth0"
 	switch c.Config.Layout {
 	case lab.Gateway, lab.TwoInterface:
 		iface = "eth1"
 	case lab.Remote:
-		node, iface = lab.Gate, "eth2"
+		node = lab.Gate
+		iface = "eth2"
 	}
 	// The kernel heeds a route's MTU for packets that it forwards only if it is locked.
 	c.run(node, fmt.Sprintf("ip route add %s dev %s mtu lock %d", prefix(c.Topology.Addr(server, f)), iface, mtu))

@@ -75,7 +75,8 @@ func TestSlowProbes(t *testing.T) {
 					want = append(want, row.code+" "+c.Topology.Addr("rs2", f).String())
 				}
 				table := func() string { return c.ipvsadm("-Ln --stats") + c.ipvsadm("-Lnc") }
-				before, incidents := table(), c.run(lab.Director, "drover incident")
+				before := table()
+				incidents := c.run(lab.Director, "drover incident")
 				c.awaitFindings()
 				check(t, "incidents", incidents, c.run(lab.Director, "drover incident"))
 				for _, line := range row.fault {
@@ -139,7 +140,8 @@ func TestSlowWatchOfLargeTable(t *testing.T) {
 			err := c.Do(lab.Director, func() error {
 				began := threadTime(t)
 				result, err := watch.Poll(t.Context(), false)
-				if least = min(least, threadTime(t)-began); len(result.Problems) > 0 || result.Blind != nil {
+				least = min(least, threadTime(t)-began)
+				if len(result.Problems) > 0 || result.Blind != nil {
 					t.Errorf("%+v", result)
 				}
 				return err

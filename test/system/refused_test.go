@@ -35,7 +35,8 @@ func TestSlowLeftOut(t *testing.T) {
 			t.Errorf("reload does not say %q:\n%s", want, out)
 		}
 	}
-	if listing := c.ipvsadm("-Ln"); !strings.Contains(listing, "persistent 60") || strings.Count(listing, " -> ") != 1+3+8192 {
+	listing := c.ipvsadm("-Ln")
+	if !strings.Contains(listing, "persistent 60") || strings.Count(listing, " -> ") != 1+3+8192 {
 		t.Errorf("the new configuration is not in force:\n%.2000s", listing)
 	}
 	c.stopServer("rs1")

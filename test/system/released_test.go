@@ -122,13 +122,15 @@ func takeOver(t *testing.T, old string) *cluster {
 	has("-r 192.0.2.12:80 -g -w 0")
 	saved := c.run(lab.Director, old+" save")
 	c.end(first)
-	if out, err := c.try(lab.Director, "ipvsadm -a "+large+" -r 192.0.2.13"); err == nil || !strings.Contains(err.Error(), "another version") {
+	out, err := c.try(lab.Director, "ipvsadm -a "+large+" -r 192.0.2.13")
+	if err == nil || !strings.Contains(err.Error(), "another version") {
 		t.Errorf("this version adds a server under the release's programs: %v\n%s", err, out)
 	}
 
 	c.direct(file)
 	c.serves("11=1 12=0 13=1")
-	if s := c.snapshot(); !strings.Contains(c.run(lab.Director, "drover status"), "repair") {
+	s := c.snapshot()
+	if !strings.Contains(c.run(lab.Director, "drover status"), "repair") {
 		t.Errorf("the reason is lost: %+v", s.VirtualServers)
 	}
 	check(t, "what the running data path has", commandsOf(saved), commandsOf(c.run(lab.Director, "drover save")))
@@ -155,7 +157,8 @@ func refusesLargeService(t *testing.T, c *cluster, old string) {
 	_, err := c.Exec(t.Context(), lab.Director, "sh", "-c", "ipvsadm -R < "+text)
 	must.NoError(t, err)
 	for _, line := range []string{"datapath upgrade", "ipvsadm -d " + large + " -r 192.0.2.11"} {
-		if out, err := c.try(lab.Director, old+" "+line); err == nil || !strings.Contains(err.Error(), "map ") {
+		out, err := c.try(lab.Director, old+" "+line)
+		if err == nil || !strings.Contains(err.Error(), "map ") {
 			t.Errorf("the release must refuse %q with a service of 1,025 servers: %v\n%s", line, err, out)
 		}
 	}

@@ -28,13 +28,15 @@ func TestSlowReloadWithoutInclude(t *testing.T) {
 		t.Helper()
 		must.NoError(t, os.Remove(path))
 	}
-	named, one := write("named.conf", "8080"), write("one.part", "8081")
+	named := write("named.conf", "8080")
+	one := write("one.part", "8081")
 	c, file := directed(t, cfg, "include "+named+"\ninclude "+folder+"/*.part\n"+pool(cfg, "", 1, 2))
 	services := func(when string, want ...string) {
 		t.Helper()
 		listing := c.ipvsadm("-Sn")
 		for _, port := range []string{"80", "8080", "8081"} {
-			is, has := strings.Contains(listing, "-A -t 192.0.2.100:"+port+" "), strings.Contains(strings.Join(want, " ")+" ", port+" ")
+			is := strings.Contains(listing, "-A -t 192.0.2.100:"+port+" ")
+			has := strings.Contains(strings.Join(want, " ")+" ", port+" ")
 			if is != has {
 				t.Errorf("%s: port %s is served: %v, want %v", when, port, is, has)
 			}
@@ -43,7 +45,8 @@ func TestSlowReloadWithoutInclude(t *testing.T) {
 	c.serves("11=1 12=1")
 	remove(named)
 	_, err := c.try(lab.Director, "drover reload")
-	if want := file + ":1: include: no file is named " + named; err == nil || !strings.Contains(err.Error(), want) {
+	want := file + ":1: include: no file is named " + named
+	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("the reload says %v, want %q", err, want)
 	}
 	services("after a reload without the file", "80", "8080", "8081")

@@ -86,7 +86,9 @@ func (c *cluster) restore(rules string) time.Duration {
 	begin := time.Now()
 	cmd := c.Command(c.t.Context(), "ipvsadm-restore")
 	var out bytes.Buffer
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(rules), &out, &out
+	cmd.Stdin = strings.NewReader(rules)
+	cmd.Stdout = &out
+	cmd.Stderr = &out
 	must.NoError(c.t, c.Start(lab.Director, cmd))
 	if err := cmd.Wait(); err != nil {
 		c.t.Fatalf("restore: %v: %s", err, out.String())
@@ -99,7 +101,8 @@ func (c *cluster) killRestore(rules string, within time.Duration) (killed bool) 
 	c.t.Helper()
 	cmd := c.Command(c.t.Context(), "ipvsadm-restore")
 	var stderr bytes.Buffer
-	cmd.Stdin, cmd.Stderr = strings.NewReader(rules), &stderr
+	cmd.Stdin = strings.NewReader(rules)
+	cmd.Stderr = &stderr
 	must.NoError(c.t, c.Start(lab.Director, cmd))
 	timer := time.AfterFunc(rand.N(within), func() { _ = cmd.Process.Kill() })
 	defer timer.Stop()

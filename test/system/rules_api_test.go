@@ -108,7 +108,8 @@ func (c *cluster) connectionsByRoutes() {
 				}
 				seen[conn.Client] = true
 			}
-			if q.After = page.Next; q.After == 0 {
+			q.After = page.Next
+			if q.After == 0 {
 				break
 			}
 		}
@@ -163,7 +164,8 @@ func (c *cluster) drainByRoutes() {
 	check(c.t, "drained", "11=0 12=2", c.serving(lab.V4))
 	c.call("POST /v1/drain/reset", rs1, nil)
 	eventually(c.t, limit, func() string {
-		if c.call("GET /v1/drain", rs1, &state); state.Left > 0 {
+		c.call("GET /v1/drain", rs1, &state)
+		if state.Left > 0 {
 			return fmt.Sprint(state.Left, " left")
 		}
 		return ""

@@ -108,7 +108,8 @@ func (c *cluster) stream(f lab.Family, size int) (*stream, error) {
 	if err != nil {
 		return nil, errors.Join(err, conn.Close())
 	}
-	s.server, s.body = response.Header.Get(lab.ServerHeader), response.Body
+	s.server = response.Header.Get(lab.ServerHeader)
+	s.body = response.Body
 	s.got, err = io.CopyN(s.hash, s.body, 1<<16)
 	return s, err
 }

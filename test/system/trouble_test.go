@@ -38,7 +38,8 @@ func TestSlowTrouble(t *testing.T) {
 	defer full.Close()
 	d := c.startDirector(file, supervisor.watch, func(cmd *exec.Cmd) {
 		cmd.Args = append(cmd.Args, "-d")
-		cmd.Stdout, cmd.Stderr = full, full
+		cmd.Stdout = full
+		cmd.Stderr = full
 		cmd.Env = append(cmd.Env, "STATE_DIRECTORY="+fullDisk(t), "WATCHDOG_USEC=900000")
 	})
 	supervisor.hears("READY=1")

@@ -99,7 +99,8 @@ func TestSlowTwins(t *testing.T) {
 	const requests = 10_000
 	moves := map[int]func(){requests / 3: func() { move(a, b) }, 2 * requests / 3: func() { move(b, a) }}
 	// After one move and back the other machine's own connections come to it again.
-	phase, twice := a, uint64(0)
+	phase := a
+	twice := uint64(0)
 	other := b
 	idle := other.counted("route")
 	answered := map[string]int{}
@@ -126,7 +127,8 @@ func TestSlowTwins(t *testing.T) {
 		t.Errorf("%d frames were forwarded by who was on standby", twice)
 	}
 	// In turn, but for client ports that are used again while the director knows them.
-	if n := answered[lab.Director]; n+answered["rs1"] != requests || n < requests*48/100 || n > requests*52/100 {
+	n := answered[lab.Director]
+	if n+answered["rs1"] != requests || n < requests*48/100 || n > requests*52/100 {
 		t.Errorf("answers: %v", answered)
 	}
 	if a.counted("standby")+b.counted("standby") == 0 {

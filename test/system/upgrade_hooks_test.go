@@ -26,7 +26,8 @@ func TestSlowUpgradeToTC(t *testing.T) {
 			t.Parallel()
 			old := release.Program(t, row.commit)
 			c := newCluster(t, lab.Config{Mode: lab.NAT, Family: lab.V4, Tuned: row.tuned})
-			web, echo := "-t "+c.vip(lab.V4, httpPort), "-u "+c.vip(lab.V4, echoPort)
+			web := "-t " + c.vip(lab.V4, httpPort)
+			echo := "-u " + c.vip(lab.V4, echoPort)
 			for _, line := range []string{
 				row.load + " --connections 65536",
 				"ipvsadm -A " + web, "ipvsadm -a -m " + web + " -r " + c.rip("rs1", lab.V4, c.serverPort()),
@@ -44,7 +45,8 @@ func TestSlowUpgradeToTC(t *testing.T) {
 			})
 
 			check(t, "interfaces with XDP", []string(nil), c.footprint().XDP)
-			if s := c.status(); len(s.Problems())+len(s.Shared) > 0 || strings.Contains(c.run(lab.Director, "ip link"), "drover0") {
+			s := c.status()
+			if len(s.Problems())+len(s.Shared) > 0 || strings.Contains(c.run(lab.Director, "ip link"), "drover0") {
 				t.Errorf("the pair or a hook is left: %q, %+v", s.Problems(), s.Shared)
 			}
 			check(t, "the mark of this host's clients", uint32(7), c.explain("--in lo tcp 192.0.2.1:999 "+c.vip(lab.V4, httpPort)).Mark)
@@ -57,7 +59,9 @@ func TestSlowUpgradeToTC(t *testing.T) {
 // withoutLoss makes a change while requests and datagrams flow, and with connections open.
 func (c *cluster) withoutLoss(change func()) {
 	c.t.Helper()
-	sessions, echoes, load := c.openAll(lab.V4, 3), c.startEchoes(lab.V4), c.startLoop(lab.V4, longTimeout)
+	sessions := c.openAll(lab.V4, 3)
+	echoes := c.startEchoes(lab.V4)
+	load := c.startLoop(lab.V4, longTimeout)
 	change()
 	for _, s := range sessions {
 		if err := s.post(100_000); err != nil {

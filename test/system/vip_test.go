@@ -84,7 +84,8 @@ func TestSlowVIPByVRRP(t *testing.T) {
 	})
 	c.run(lab.Director, "drover datapath unload")
 	eventually(t, limit, func() string { // the director puts its services back, and says again who has the VIP
-		if text, err := c.try(lab.Director, "drover datapath vip"); err != nil || !strings.Contains(text, "standby") {
+		text, err := c.try(lab.Director, "drover datapath vip")
+		if err != nil || !strings.Contains(text, "standby") {
 			return fmt.Sprintf("the data path was made anew, and says %q, %v", text, err)
 		}
 		return ""
@@ -111,7 +112,8 @@ func TestSlowNoAcceptBalances(t *testing.T) {
 		" virtual_ipaddress {\n 192.0.2.100/32\n }\n}\n"
 	c, _ := directed(t, cfg, instance+pool(cfg, "", 1, 2, 3))
 	eventually(t, limit, func() string {
-		if out, err := c.try(lab.Director, "nft list table inet drover_vrrp"); err != nil || !strings.Contains(out, "192.0.2.100 . tcp . 80") {
+		out, err := c.try(lab.Director, "nft list table inet drover_vrrp")
+		if err != nil || !strings.Contains(out, "192.0.2.100 . tcp . 80") {
 			return fmt.Sprintf("the rules: %v, %s", err, out)
 		}
 		return ""
@@ -151,7 +153,8 @@ func TestSlowVMACBalances(t *testing.T) {
 	has := func(want bool) {
 		t.Helper()
 		eventually(t, limit, func() string {
-			if out, err := c.try(lab.Director, "ip -o address show dev vrrp.51"); (err == nil && strings.Contains(out, "192.0.2.100")) != want {
+			out, err := c.try(lab.Director, "ip -o address show dev vrrp.51")
+			if (err == nil && strings.Contains(out, "192.0.2.100")) != want {
 				return fmt.Sprintf("vrrp.51: %v, %s", err, out)
 			}
 			return ""

@@ -31,7 +31,8 @@ type ruling struct {
 func (m *moment) rule() ruling {
 	r := ruling{unlisted: m.violations()}
 	renamed := *m
-	if renamed.keepalived = m.withDroversNames(); len(compare(m.keepalived, renamed.keepalived)) > 0 {
+	renamed.keepalived = m.withDroversNames()
+	if len(compare(m.keepalived, renamed.keepalived)) > 0 {
 		r.entries = append(r.entries, vmacNames)
 	}
 	for _, d := range compare(renamed.keepalived, m.drover) {
@@ -52,7 +53,8 @@ func (m *moment) rule() ruling {
 // can differ in their states for one reason and in their priorities for another.
 func (m *moment) findAllowance(d difference) int {
 	i := slices.IndexFunc(allowances, func(a allowance) bool { return a.covers(m, d) })
-	if states := d.withoutPriorities(); i < 0 && d.isEvent() && states.keepalived != states.drover && m.about(d, m.setsPriority) {
+	states := d.withoutPriorities()
+	if i < 0 && d.isEvent() && states.keepalived != states.drover && m.about(d, m.setsPriority) {
 		return slices.IndexFunc(allowances, func(a allowance) bool { return a.covers(m, states) })
 	}
 	return i

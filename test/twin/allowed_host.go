@@ -44,12 +44,14 @@ func (m *moment) withDroversNames() observation {
 	for key, value := range m.keepalived {
 		theirs, ok := strings.CutPrefix(key, "vmac ")
 		for other := range m.drover {
-			if ours := strings.TrimPrefix(other, "vmac "); ok && ours != theirs && m.drover[other] == value && m.isNamedByFile(ours) {
+			ours := strings.TrimPrefix(other, "vmac ")
+			if ok && ours != theirs && m.drover[other] == value && m.isNamedByFile(ours) {
 				pairs = append(pairs, theirs, ours)
 			}
 		}
 	}
-	renamed, rename := observation{}, strings.NewReplacer(pairs...)
+	renamed := observation{}
+	rename := strings.NewReplacer(pairs...)
 	for key, value := range m.keepalived {
 		renamed[rename.Replace(key)] = rename.Replace(value)
 	}

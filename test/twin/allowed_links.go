@@ -14,7 +14,8 @@ func restored(m *moment, d difference) bool {
 		if !r.explains(d) || !slices.ContainsFunc(m.history.Steps, r.isHitBy) {
 			return false
 		}
-		lacks, lacked := r.isOn(m.drover) && !r.isOn(m.keepalived), r.isOn(m.before[1]) && !r.isOn(m.before[0])
+		lacks := r.isOn(m.drover) && !r.isOn(m.keepalived)
+		lacked := r.isOn(m.before[1]) && !r.isOn(m.before[0])
 		return lacks || d.isEvent() && (lacked || r.owner == "" && r.isHitBy(m.step))
 	})
 	return lost || m.isDetour(d) && m.about(d, func(name string) bool {

@@ -42,7 +42,8 @@ func (all choices) file() File {
 		}
 	}
 	for _, head := range f.heads("") {
-		if keyword, _, _ := strings.Cut(head, " "); strings.Contains("vrrp_script track_file bfd_instance", keyword) && !used[head] {
+		keyword, _, _ := strings.Cut(head, " ")
+		if strings.Contains("vrrp_script track_file bfd_instance", keyword) && !used[head] {
 			f = f.without(head)
 		}
 	}
@@ -115,14 +116,20 @@ var (
 )
 
 func (g *generator) instance(n, percent int) {
-	name, link, other := fmt.Sprint("V", n), "e0", "e1"
+	name := fmt.Sprint("V", n)
+	link := "e0"
+	other := "e1"
 	if g.chance(30) {
 		link, other = other, link
 	}
-	networks, foreign, destination := networks4, networks6, fmt.Sprintf("203.0.113.%d/28", 128+16*n)
+	networks := networks4
+	foreign := networks6
+	destination := fmt.Sprintf("203.0.113.%d/28", 128+16*n)
 	timing := "version 3; advert_int ${ADVERT}"
 	if g.chance(20) {
-		networks, foreign, destination = networks6, networks4, fmt.Sprintf("2001:db8:f%d::/64", n)
+		networks = networks6
+		foreign = networks4
+		destination = fmt.Sprintf("2001:db8:f%d::/64", n)
 	} else if g.chance(4) {
 		timing = "version 2; advert_int 1; authentication > auth_type PASS; authentication > auth_pass secret"
 	}

@@ -75,7 +75,8 @@ func (m *moment) wrongStates(bfdUp bool) (wrong []difference) {
 	if m.drover["running"] == "" {
 		return nil
 	}
-	alone, tracks := map[string][]string{}, m.config.VRRP.Tracks()
+	alone := map[string][]string{}
+	tracks := m.config.VRRP.Tracks()
 	for i := range m.config.VRRP.Instances {
 		in := &m.config.VRRP.Instances[i]
 		priority, failed := m.weigh(in, tracks[in.Name], bfdUp)
@@ -110,7 +111,8 @@ func lower(a, b []string) []string {
 
 // possibleStates returns the states that an instance can be in, apart from its sync group.
 func (m *moment) possibleStates(in *config.Instance, priority int, failed bool) []string {
-	link, peer := m.drover["link "+in.Interface], m.peerPriority()
+	link := m.drover["link "+in.Interface]
+	peer := m.peerPriority()
 	bridged := m.history.last("far ip link set "+in.Interface+" nomaster") <= m.history.last("far ip link set "+in.Interface+" master", "plug "+in.Interface)
 	switch {
 	case failed, link == "", link != "up" && !in.DontTrackDevice, !m.hasSource(in):
@@ -197,7 +199,8 @@ func (m *moment) isNeedlessMove(d difference) bool {
 		return false
 	}
 	return d.drover != "removed, added" || !slices.ContainsFunc(m.oldFile.resources(), func(r resource) bool {
-		was, is := m.oldFile.instance(r.owner), m.file.instance(r.owner)
+		was := m.oldFile.instance(r.owner)
+		is := m.file.instance(r.owner)
 		return r.explains(d) && (r.isHitBy(m.step) || m.before[1][r.key] != m.drover[r.key] || was.value("virtual_router_id") != is.value("virtual_router_id"))
 	})
 }

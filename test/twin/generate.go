@@ -47,7 +47,8 @@ func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
 func (g *generator) pick(options ...string) string { return options[g.IntN(len(options))] }
 
 func (g *generator) roll(c *choice) {
-	if c.picked = ""; g.chance(c.percent) {
+	c.picked = ""
+	if g.chance(c.percent) {
 		c.picked = g.pick(c.options...)
 	}
 }
@@ -58,7 +59,8 @@ func (g *generator) add(step Step) bool {
 	if !longer.playable() {
 		return false
 	}
-	if g.scenario = longer; step.File != nil {
+	g.scenario = longer
+	if step.File != nil {
 		g.current = step.File
 	}
 	return true
@@ -93,7 +95,8 @@ func (g *generator) reload() {
 	}
 	for changes := (g.IntN(12) + 4) / 5; changes > 0; {
 		was := g.file()
-		if g.roll(g.choices[g.IntN(len(g.choices))]); !slices.Equal(was, g.file()) {
+		g.roll(g.choices[g.IntN(len(g.choices))])
+		if !slices.Equal(was, g.file()) {
 			changes--
 		}
 	}

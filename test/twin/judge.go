@@ -60,7 +60,8 @@ func (j *Judge) Run(t *testing.T, next func(steps int) (Scenario, bool)) {
 		t.Fatalf("keepalived --version: %v", err)
 	}
 	j.version = strings.Fields(string(version))[1]
-	j.slots, j.allowed = make(chan struct{}, j.Parallel), map[string]int{}
+	j.slots = make(chan struct{}, j.Parallel)
+	j.allowed = map[string]int{}
 	begin := time.Now()
 	var workers sync.WaitGroup
 	for range j.Parallel {
@@ -92,8 +93,10 @@ func (j *Judge) Run(t *testing.T, next func(steps int) (Scenario, bool)) {
 // All returns a function for Run that returns each of the scenarios.
 func All(scenarios []Scenario) func(int) (Scenario, bool) {
 	return func(int) (s Scenario, ok bool) {
-		if ok = len(scenarios) > 0; ok {
-			s, scenarios = scenarios[0], scenarios[1:]
+		ok = len(scenarios) > 0
+		if ok {
+			s = scenarios[0]
+			scenarios = scenarios[1:]
 		}
 		return s, ok
 	}
@@ -123,7 +126,8 @@ func (j *Judge) try(t *testing.T, s Scenario) {
 	var err error
 	var earlier []string
 	for run := 0; run <= j.Repeats; run++ {
-		if out, err = j.play(s, j.Advert<<run); err == nil && len(out.differences) == 0 {
+		out, err = j.play(s, j.Advert<<run)
+		if err == nil && len(out.differences) == 0 {
 			break
 		}
 		found := fmt.Sprint(out.differences)
@@ -166,7 +170,8 @@ func (j *Judge) shrink(s Scenario, first outcome) (Scenario, outcome) {
 		for i, trial := range trials {
 			runs.Go(func() {
 				out, err := j.play(trial, j.Advert)
-				if differs[i] = err == nil && out.steps == len(trial.Steps) && out.kinds() == first.kinds(); differs[i] {
+				differs[i] = err == nil && out.steps == len(trial.Steps) && out.kinds() == first.kinds()
+				if differs[i] {
 					outcomes.Store(trial.String(), out)
 				}
 			})

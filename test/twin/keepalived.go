@@ -38,7 +38,8 @@ func (d *daemon) launch(from *netns, cmd *exec.Cmd) error {
 		return err
 	}
 	defer log.Close()
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	d.process, err = from.start(cmd)
 	return err
 }

@@ -30,8 +30,12 @@ func (m *moment) advance(history Scenario) {
 		}
 	}
 	m.past = append(m.past, m.drover)
-	m.history, m.step, m.oldFile = history, history.Steps[len(history.Steps)-1], m.file
-	m.before, m.keepalived, m.drover = [2]observation{m.keepalived, m.drover}, nil, nil
+	m.history = history
+	m.step = history.Steps[len(history.Steps)-1]
+	m.oldFile = m.file
+	m.before = [2]observation{m.keepalived, m.drover}
+	m.keepalived = nil
+	m.drover = nil
 	if m.step.File != nil {
 		m.file = m.step.File
 	}

@@ -58,7 +58,8 @@ func (n *netns) ip(lines ...string) error {
 func (n *netns) output(cmd *exec.Cmd) (text string, err error) {
 	err = n.run(func() error {
 		out, err := cmd.CombinedOutput()
-		if text = string(out); err != nil {
+		text = string(out)
+		if err != nil {
 			return fmt.Errorf("%s: %w: %s", cmd, err, out)
 		}
 		return nil

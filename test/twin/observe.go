@@ -82,7 +82,8 @@ func observeKernel(o observation) error {
 		names[link.Attrs().Index] = link.Attrs().Name
 	}
 	for _, link := range all {
-		if a := link.Attrs(); link.Type() == "macvlan" {
+		a := link.Attrs()
+		if link.Type() == "macvlan" {
 			o["vmac "+a.Name] = fmt.Sprint(a.HardwareAddr, " on ", names[a.ParentIndex])
 		} else if slices.Contains(links, a.Name) {
 			o["link "+a.Name] = linkState(a.Flags)

@@ -36,7 +36,8 @@ func newPair(binary string, advert time.Duration) (*pair, error) {
 		h.variables = p.variables(h.folder)
 		h.peer = &keepalived{daemon{netns: h.far, folder: filepath.Join(h.folder, "peer")}}
 		d := daemon{netns: h.near, folder: h.folder}
-		if h.director = (&keepalived{d}); name == "drover" {
+		h.director = (&keepalived{d})
+		if name == "drover" {
 			h.director = &drover{daemon: d, binary: binary}
 		}
 		p.hosts = append(p.hosts, h)

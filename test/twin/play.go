@@ -77,7 +77,8 @@ func play(s Scenario, binary, version string, advert time.Duration) (out outcome
 		for _, entry := range r.entries {
 			out.allowed[entry]++
 		}
-		if out.differences = r.unlisted; len(r.unlisted) > 0 {
+		out.differences = r.unlisted
+		if len(r.unlisted) > 0 {
 			out.logs = p.logs()
 		}
 		if len(r.unlisted) > 0 || r.parted {
@@ -105,7 +106,9 @@ func (p *pair) settle(m *moment) (ruling, error) {
 			return ruling{}, err
 		}
 		if !maps.Equal(seen[0], m.keepalived) || !maps.Equal(seen[1], m.drover) {
-			m.keepalived, m.drover, changed = seen[0], seen[1], time.Now()
+			m.keepalived = seen[0]
+			m.drover = seen[1]
+			changed = time.Now()
 		}
 		r := m.rule()
 		if still := looked.Sub(changed); still >= persistence || still >= quiet && len(r.unlisted) == 0 {

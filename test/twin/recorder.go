@@ -103,7 +103,8 @@ func (r *recorder) addressEvents(data []byte) error {
 				continue
 			}
 			header := nl.DeserializeIfAddrmsg(m.Data)
-			id, added := fmt.Sprint(address, header.Prefixlen, header.Index), m.Header.Type == unix.RTM_NEWADDR
+			id := fmt.Sprint(address, header.Prefixlen, header.Index)
+			added := m.Header.Type == unix.RTM_NEWADDR
 			if added && !r.held[id] {
 				r.add("moves "+address.String(), "added")
 			} else if !added && r.held[id] {

@@ -35,13 +35,17 @@ func (f File) resources() []resource {
 		}
 		switch parts[len(parts)-2] {
 		case "virtual_ipaddress", "virtual_ipaddress_excluded", "static_ipaddress":
-			r.kind, r.prefix, r.device = "address", parsePrefix(words[0]), cmp.Or(r.device, f.instance(r.owner).value("interface"))
+			r.kind = "address"
+			r.prefix = parsePrefix(words[0])
+			r.device = cmp.Or(r.device, f.instance(r.owner).value("interface"))
 			r.key = "address " + r.prefix.String()
 		case "virtual_routes", "static_routes":
 			r.readRoute(words)
 		case "virtual_rules", "static_rules":
-			r.kind, r.prefix = "rule", parsePrefix(option(words, "from"))
-			r.key, r.value = "rule from "+r.prefix.String(), "table "+option(words, "table")+" priority "+option(words, "priority")
+			r.kind = "rule"
+			r.prefix = parsePrefix(option(words, "from"))
+			r.key = "rule from " + r.prefix.String()
+			r.value = "table " + option(words, "table") + " priority " + option(words, "priority")
 		default:
 			continue
 		}
@@ -55,13 +59,15 @@ func (r *resource) readRoute(words []string) {
 	r.value = fmt.Sprintf("type 1 via %s dev %s metric %s", cmp.Or(r.gateway, "<nil>"), r.device, option(words, "metric"))
 	switch {
 	case to == "blackhole":
-		to, r.value = words[1], "type 6 "
+		to = words[1]
+		r.value = "type 6 "
 	case to == "default" && strings.Contains(r.gateway, ":"):
 		to = "::/0"
 	case to == "default":
 		to = "0.0.0.0/0"
 	}
-	r.kind, r.prefix = "route", parsePrefix(to)
+	r.kind = "route"
+	r.prefix = parsePrefix(to)
 	r.key = fmt.Sprintf("route %s table %s", r.prefix, cmp.Or(option(words, "table"), "254"))
 }
 

@@ -44,7 +44,8 @@ func Parse(name, text string) Scenario {
 			file = append(file, line)
 			s.Steps[len(s.Steps)-1].File = parseFile(file)
 		default:
-			s.Steps, file = append(s.Steps, Step{Line: line}), nil
+			s.Steps = append(s.Steps, Step{Line: line})
+			file = nil
 		}
 	}
 	return s
@@ -88,7 +89,8 @@ func (s Scenario) playable() bool {
 			if file == nil || (peer != nil) != (step.Line == "peer off") {
 				return false
 			}
-			if peer = file.peerFile(""); step.Line == "peer off" {
+			peer = file.peerFile("")
+			if step.Line == "peer off" {
 				peer = nil
 			}
 		}

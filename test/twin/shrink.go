@@ -22,7 +22,8 @@ func shrink(s Scenario, differs func([]Scenario) []bool) Scenario {
 		var trials []Scenario
 		for _, c := range round(s) {
 			if trial := c(s); trial.sound() {
-				cuts, trials = append(cuts, c), append(trials, trial)
+				cuts = append(cuts, c)
+				trials = append(trials, trial)
 			}
 		}
 		var good []cut
@@ -105,7 +106,8 @@ func pathCuts(s Scenario, from, to int) []cut {
 func (s Scenario) sound() bool {
 	for _, step := range s.Steps {
 		for _, head := range step.File.heads("vrrp_instance ") {
-			if in := step.File.block(head); len(in.block("virtual_ipaddress")) == 0 || in.has("unicast_src_ip") != in.has("unicast_peer") {
+			in := step.File.block(head)
+			if len(in.block("virtual_ipaddress")) == 0 || in.has("unicast_src_ip") != in.has("unicast_peer") {
 				return false
 			}
 		}

@@ -11,7 +11,8 @@ import (
 // drawFilter draws one rule of nftables: a direction, a hook that sees it, whose packets, which of them, and an action.
 func drawFilter(d dice, s Site) Change {
 	machines := d.machines(s)
-	node, requests := machines[0], d.percent(55)
+	node := machines[0]
+	requests := d.percent(55)
 	hook := pick(d, hooks(node, requests)...)
 	match := strings.TrimSpace(drawFlow(d, s, node, requests) + " " + drawPackets(d))
 	if d.percent(8) {
@@ -26,7 +27,8 @@ func drawFilter(d dice, s Site) Change {
 	}
 	family := "inet"
 	if hook == "egress" {
-		family, hook = "netdev", "egress device "+s.device(node, pick(d, s.networksOf(node)...))
+		family = "netdev"
+		hook = "egress device " + s.device(node, pick(d, s.networksOf(node)...))
 	}
 	return script(machines, Filter, "nft 'table %s drawn { chain c { type filter hook %s priority 0; %s %s; }; }'", family, hook, match, action)
 }
@@ -46,7 +48,10 @@ func hooks(node string, requests bool) []string {
 
 // drawFlow draws a match for the addresses or the port of requests, or else of replies.
 func drawFlow(d dice, s Site, node string, requests bool) string {
-	ip, near, far, service := inFamily(s, "ip", "ip6"), "daddr", "saddr", fmt.Sprint("tcp dport ", port)
+	ip := inFamily(s, "ip", "ip6")
+	near := "daddr"
+	far := "saddr"
+	service := fmt.Sprint("tcp dport ", port)
 	if !requests {
 		near, far, service = far, near, fmt.Sprint("tcp sport ", port)
 	}

@@ -11,8 +11,10 @@ import (
 func drawRoute(d dice, s Site) Change {
 	machines := d.machines(s)
 	node := machines[0]
-	server, director := single(s.server(pick(d, s.Servers...))).String(), single(s.host(frontNet, directorHost)).String()
-	vip, clients := single(s.vip()).String(), d.clients(s).String()
+	server := single(s.server(pick(d, s.Servers...))).String()
+	director := single(s.host(frontNet, directorHost)).String()
+	vip := single(s.vip()).String()
+	clients := d.clients(s).String()
 	var to string
 	switch node {
 	case lab.Client:
@@ -43,7 +45,8 @@ func drawRoute(d dice, s Site) Change {
 // drawAddress removes an address, adds one that belongs elsewhere, or takes a link down.
 func drawAddress(d dice, s Site) Change {
 	machines := d.machines(s)
-	node, vip := machines[0], single(s.vip())
+	node := machines[0]
+	vip := single(s.vip())
 	network := pick(d, s.networksOf(node)...)
 	device := s.device(node, network)
 	add := func(fact Fact, p netip.Prefix, device string) Change {
@@ -106,7 +109,8 @@ func drawNeighbour(d dice, s Site) Change {
 func drawMTU(d dice, s Site) Change {
 	machines := d.machines(s)
 	node := machines[0]
-	device, mtu := s.device(node, pick(d, s.networksOf(node)...)), pick(d, inFamily(s, 576, 1280), 1300, 1400, 1450, 1492)
+	device := s.device(node, pick(d, s.networksOf(node)...))
+	mtu := pick(d, inFamily(s, 576, 1280), 1300, 1400, 1450, 1492)
 	if d.percent(40) {
 		return script(machines, MTU, "ip link set %s mtu %d", device, pick(d, mtu, mtu, mtu, 9000))
 	}
@@ -127,9 +131,11 @@ func drawSysctl(d dice, s Site) Change {
 		inFamily(s, set(RPFilter, "ipv4.conf.all.rp_filter=1"), set(Address, "ipv6.conf.eth0.disable_ipv6=1")),
 	}
 	if s.Family == lab.V4 {
-		fact, value := Neighbour, "8"
+		fact := Neighbour
+		value := "8"
 		if isServer(machines[0]) && !s.Mode.Translates() && d.percent(70) {
-			fact, value = AnswersARP, "0"
+			fact = AnswersARP
+			value = "0"
 		}
 		choices = append(choices, set(fact, fmt.Sprintf("ipv4.conf.all.arp_ignore=%s net.ipv4.conf.eth0.arp_ignore=%[1]s", value)))
 	}

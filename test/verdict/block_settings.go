@@ -35,7 +35,10 @@ func drawService(d dice, s Site) Change {
 		})
 	}
 	method := pick(d, slices.DeleteFunc([]lab.Mode{lab.DR, lab.NAT, lab.TUN, lab.FNAT}, func(m lab.Mode) bool { return m == s.Mode })...)
-	other := edit(Method, fmt.Sprint("lb_kind ", method), func(v *Service) { v.Method, v.LocalAddress = method, false })
+	other := edit(Method, fmt.Sprint("lb_kind ", method), func(v *Service) {
+		v.Method = method
+		v.LocalAddress = false
+	})
 	threshold := fmt.Sprint("uthreshold ", pick(d, 1, 2, 1000))
 	choices := []Change{
 		other, other, other,
@@ -64,7 +67,8 @@ func drawTune(d dice, _ Site) Change {
 
 // drawHarmless draws a part of an administrator's ordinary day.
 func drawHarmless(d dice, s Site) Change {
-	scheduler, weight := pick(d, "rr", "wlc", "sed", "mh"), d.between(2, 20)
+	scheduler := pick(d, "rr", "wlc", "sed", "mh")
+	weight := d.between(2, 20)
 	return pick(d,
 		Change{Machines: onDirector, Text: "lb_algo " + scheduler, Edit: func(v *Service) { v.Scheduler = scheduler }},
 		Change{Machines: onDirector, Text: fmt.Sprint("weight ", weight), Edit: func(v *Service) { v.Servers[0].Weight = weight }},

@@ -41,11 +41,14 @@ func (r *rig) visit(stop <-chan struct{}) {
 		case <-time.After(time.Until(due)):
 		}
 		r.noteLag(time.Since(due))
-		method, down, up := "GET", pageSize, 0
+		method := "GET"
+		down := pageSize
+		up := 0
 		if kind := d.IntN(100); kind < r.Site.Downloads {
 			down = d.between(minBulk, maxBulk)
 		} else if kind < r.Site.Downloads+r.Site.Uploads {
-			method, up = "POST", d.between(minBulk, maxBulk)
+			method = "POST"
+			up = d.between(minBulk, maxBulk)
 		}
 		from := pick(d, r.Site.clients()...)
 		text := fmt.Sprintf("%s /%d HTTP/1.1\r\nHost: example.com\r\nConnection: %s\r\nContent-Length: %d\r\n\r\n%s",
@@ -80,7 +83,8 @@ func (r *rig) ask(from netip.Addr, request string) string {
 
 // askOnce sends a request on a new connection. It returns how that failed, redirected, or "".
 func (r *rig) askOnce(from netip.Addr, request string) string {
-	deadline, idle := time.Now().Add(timeout), time.Duration(r.idle.Load())
+	deadline := time.Now().Add(timeout)
+	idle := time.Duration(r.idle.Load())
 	conn, err := r.dial(from, deadline)
 	if err != nil {
 		return "connect " + reason(err)

@@ -40,7 +40,8 @@ func (r *rig) makeNoise(n Noise) error {
 
 // disturb sends one SYN, or opens one connection.
 func (r *rig) disturb(d dice, kind NoiseKind, raw net.PacketConn) {
-	from, to := r.Site.outside(scanner), r.Site.service()
+	from := r.Site.outside(scanner)
+	to := r.Site.service()
 	switch kind {
 	case ConnectScan, IdleScan:
 		r.tasks.Go(func() {
@@ -68,7 +69,9 @@ func syn(from, to netip.AddrPort, sequence uint32) []byte {
 	binary.BigEndian.PutUint16(tcp, from.Port())
 	binary.BigEndian.PutUint16(tcp[2:], to.Port())
 	binary.BigEndian.PutUint32(tcp[4:], sequence)
-	tcp[12], tcp[13], tcp[14] = length<<2, 0x02, 0x10
+	tcp[12] = length << 2
+	tcp[13] = 0x02
+	tcp[14] = 0x10
 	addresses := slices.Concat(from.Addr().AsSlice(), to.Addr().AsSlice())
 	sum := uint32(unix.IPPROTO_TCP + length)
 	for word := range slices.Chunk(slices.Concat(addresses, tcp), 2) {

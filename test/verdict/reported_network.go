@@ -42,7 +42,8 @@ func drawSNAT(d dice, s Site) Change {
 // https://github.com/kubernetes/kubernetes/issues/72522
 func drawDNAT(d dice, s Site) Change {
 	machines := d.siteMachines(s)
-	node, ip := machines[0], inFamily(s, "ip", "ip6")
+	node := machines[0]
+	ip := inFamily(s, "ip", "ip6")
 	match := fmt.Sprint(ip, " daddr ", s.vip())
 	if isServer(node) && s.Mode.Translates() || node != lab.Gate && d.percent(40) {
 		match = "fib daddr type local"

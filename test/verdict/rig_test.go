@@ -90,7 +90,8 @@ func (r *rig) watch() (changed time.Duration, err error) {
 			return 0, err
 		}
 	}
-	changed, r.changing = time.Since(r.began), time.Since(first)
+	changed = time.Since(r.began)
+	r.changing = time.Since(first)
 	// New clients don't know the path's MTU. ip can't remove an IPv6 entry behind an unreachable route, and keeps trying.
 	err = r.shell(lab.Client, "timeout 1 "+r.Site.ip()+" route flush cache || [ $? = 124 ]")
 	return changed, cmp.Or(err, r.pollUntil(changed+window-100*time.Millisecond))

@@ -82,7 +82,8 @@ func Draw(seed uint64, checked bool) Scenario {
 		c.Block = b.name
 		s.Changes = append(s.Changes, c)
 	}
-	d, urn = dice{rand.New(rand.NewPCG(seed, 6))}, slices.Clone(reported)
+	d = dice{rand.New(rand.NewPCG(seed, 6))}
+	urn = slices.Clone(reported)
 	for i := range s.Changes {
 		if d.percent(reportedPercent) {
 			b := pick(d, urn...)
@@ -119,7 +120,8 @@ func (d dice) servers(s Site) []string { return pick(d, s.Servers, []string{pick
 
 // machines draws the client, the router, the director, one server or all servers.
 func (d dice) machines(s Site) []string {
-	router, director := []string{lab.Gate}, []string{lab.Director}
+	router := []string{lab.Gate}
+	director := []string{lab.Director}
 	return pick(d, []string{lab.Client}, router, router, router, director, director, d.servers(s), d.servers(s), d.servers(s), d.servers(s), d.servers(s))
 }
 

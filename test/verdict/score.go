@@ -35,7 +35,8 @@ var (
 // Marks returns the rows that apply to the trial, and whether the verdict met each. A wrong cause or a false alarm counts
 // even if it lasts for one poll. Where clients have recovered, only the window's last two seconds count.
 func (t Trial) Marks() map[Row]bool {
-	before, after := t.problems(-warmUp, -1), t.problems(0, window)
+	before := t.problems(-warmUp, -1)
+	after := t.problems(0, window)
 	marks := map[Row]bool{okBefore: len(before) == 0}
 	critical := func(p Problem) bool { return p.Level == "critical" }
 	switch t.Truth() {

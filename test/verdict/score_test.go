@@ -55,7 +55,8 @@ func TestTruth(t *testing.T) {
 
 func TestMissed(t *testing.T) {
 	const rs1, rs2 = "192.0.2.11:80", "192.0.2.12:80"
-	right, down := about(rs1, "critical", "server_lacks_vip"), about(rs1, "warning", "server_down")
+	right := about(rs1, "critical", "server_lacks_vip")
+	down := about(rs1, "warning", "server_down")
 	checked := madeUp(strings.Repeat("5", 20))
 	checked.Site.Checked = true
 	noisy := madeUp(allServed, at(5, down))

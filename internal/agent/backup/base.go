@@ -76,14 +76,16 @@ func (r *run) chooseBase(ctx context.Context, c *catalog.Catalog) (whyNot string
 		}
 		r.blocks = base
 	}
-	if r.made.Parent = b.ID; b.Database != nil {
+	r.made.Parent = b.ID
+	if b.Database != nil {
 		r.since = b.Database.ToLSN
 	}
 	return "", nil
 }
 
 func (r *run) misfit(b *catalog.Backup) string {
-	files, db := r.made.Files, r.made.Database
+	files := r.made.Files
+	db := r.made.Database
 	switch {
 	case !b.Valid():
 		return b.Problem

@@ -13,7 +13,8 @@ import (
 func (s *scheduler) dueKind(info mariadb.Info, lacks catalog.Lacks) catalog.Kind {
 	fits := func(b *catalog.Backup) bool { return b.Valid() && b.Covers(lacks) }
 	now := s.Now()
-	next, last := s.next(s.catalog, now, fits), s.catalog.Newest(fits)
+	next := s.next(s.catalog, now, fits)
+	last := s.catalog.Newest(fits)
 	switch {
 	case next == nil:
 	case !next.Time.After(now):

@@ -10,7 +10,8 @@ import (
 
 func TestDueAfterIncompleteBackup(t *testing.T) {
 	monday := time.Date(2026, 12, 21, 3, 5, 0, 0, time.UTC)
-	link, database := catalog.Lack{Kind: catalog.Linked, Path: "/shared"}, catalog.Lack{Kind: catalog.NoDatabase}
+	link := catalog.Lack{Kind: catalog.Linked, Path: "/shared"}
+	database := catalog.Lack{Kind: catalog.NoDatabase}
 	both := catalog.Lacks{link, database}
 	last := &catalog.Backup{Entry: catalog.Entry{Kind: catalog.Full, Started: monday, Time: monday, Partial: true, Lacks: both}}
 	for _, row := range []struct {
@@ -28,7 +29,9 @@ func TestDueAfterIncompleteBackup(t *testing.T) {
 	} {
 		site := &Site{Config: Defaults(), Now: func() time.Time { return monday.Add(row.after) }}
 		s := &scheduler{Site: site, catalog: &catalog.Catalog{Backups: []*catalog.Backup{last}}}
-		if kind, leaves := s.dueKind(mariadb.Info{}, row.lacks), s.leavesToFirst(row.lacks); kind != row.kind || leaves != row.leaves {
+		kind := s.dueKind(mariadb.Info{}, row.lacks)
+		leaves := s.leavesToFirst(row.lacks)
+		if kind != row.kind || leaves != row.leaves {
 			t.Errorf("%s: got %q and %v, want %q and %v", row.name, kind, leaves, row.kind, row.leaves)
 		}
 	}
@@ -54,7 +57,8 @@ func TestDueAfterFailover(t *testing.T) {
 		{"they are its own", "db1", primary, 4 * time.Minute, time.Hour, ""},
 	} {
 		site := &Site{Config: Defaults(), Now: func() time.Time { return now }}
-		site.Name, site.MariaDB = row.server, &MariaDB{LogsEvery: 10 * time.Second}
+		site.Name = row.server
+		site.MariaDB = &MariaDB{LogsEvery: 10 * time.Second}
 		s := &scheduler{
 			Site: site, catalog: &catalog.Catalog{Backups: []*catalog.Backup{last}},
 			started: now.Add(-row.running), read: now, logsEnd: now.Add(-row.silence),
@@ -92,7 +96,8 @@ func TestDueAfterPromotion(t *testing.T) {
 }
 
 func TestNewPrimaryDoesNotWaitForTheDeadOne(t *testing.T) {
-	primary, promoted := Server{Role: Primary}, mariadb.Info{Epoch: 6}
+	primary := Server{Role: Primary}
+	promoted := mariadb.Info{Epoch: 6}
 	last := &catalog.Backup{Entry: catalog.Entry{Database: &catalog.Database{Epoch: 5}}}
 	s := &scheduler{catalog: &catalog.Catalog{Backups: []*catalog.Backup{last}}}
 	for _, row := range []struct {

@@ -19,14 +19,18 @@ func (r *run) lack(kind catalog.LackKind, path, format string, values ...any) {
 // advise marks the backup as incomplete, with a reason and advice for the user. path names the missing files, or is "" for
 // the database.
 func (r *run) advise(kind catalog.LackKind, path, reason, advice string) {
-	m, l := &r.made, catalog.Lack{Kind: kind, Path: archive.Text(path), Reason: reason, Advice: advice}
-	m.Partial, m.Lacks, m.Problems = true, append(m.Lacks, l), append(m.Problems, l.String())
+	m := &r.made
+	l := catalog.Lack{Kind: kind, Path: archive.Text(path), Reason: reason, Advice: advice}
+	m.Partial = true
+	m.Lacks = append(m.Lacks, l)
+	m.Problems = append(m.Problems, l.String())
 }
 
 // lose marks the backup as incomplete because of err. The error may name files or tables, so its text is not stored in
 // an encrypted repository.
 func (r *run) lose(kind catalog.LackKind, path, reason string, err error) {
-	if r.lack(kind, path, "%s: %v", reason, err); len(r.Recipients) > 0 {
+	r.lack(kind, path, "%s: %v", reason, err)
+	if len(r.Recipients) > 0 {
 		r.made.Lacks[len(r.made.Lacks)-1].Reason = reason
 	}
 }
@@ -55,7 +59,8 @@ func (r *run) inspect(old catalog.Baseline) error {
 func (s *Site) foresee(ctx context.Context, c *catalog.Catalog) (catalog.Lacks, error) {
 	old := c.Baseline(s.Name)
 	r := &run{Site: s, tables: old.Tables}
-	if r.look(ctx); r.made.Files != nil {
+	r.look(ctx)
+	if r.made.Files != nil {
 		s.Meter.Begin("looking for changed files", 0, "")
 		r.found = tree.Scan(ctx, convert[string](r.made.Files.Folders), s.excludes())
 	}

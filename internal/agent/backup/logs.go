@@ -70,7 +70,8 @@ func (r *restore) fetchLogs(ctx context.Context) (replay binlog.Replay, err erro
 		fetch()
 		if damage, is := errors.AsType[*archive.DamageError](err); is {
 			_ = r.mend(ctx, binlog.KeyOf(damage.Name)) // the second try shows whether it worked
-			if fetch(); err == nil {
+			fetch()
+			if err == nil {
 				r.result.Notes.Add("%v; it was copied again from this machine", damage)
 			}
 		}
@@ -84,7 +85,8 @@ func (r *restore) fetchLogs(ctx context.Context) (replay binlog.Replay, err erro
 // findLogs finds the binary logs from the backup to the requested time. It first copies this machine's logs to the
 // repository, and waits if another server is about to copy the missing logs.
 func (r *restore) findLogs(ctx context.Context) error {
-	db, need := r.chain.last().Database, r.To.Add(time.Second)
+	db := r.chain.last().Database
+	need := r.To.Add(time.Second)
 	if err := sleep.For(ctx, min(time.Until(need), time.Second)); err != nil { // until the wanted second is over
 		return err
 	}
@@ -103,11 +105,13 @@ func (r *restore) findLogs(ctx context.Context) error {
 		}
 		until := paths[0].Until()
 		if r.End && !paths[0].Broken() && !index.Beyond(db.Position, until) && r.nearEnd(until, index.Furthest()) {
-			r.logs, r.asOf = paths[:1], until
+			r.logs = paths[:1]
+			r.asOf = until
 			return nil
 		}
 		if !r.End && !until.Before(need) {
-			if r.logs = slices.DeleteFunc(paths, func(p binlog.Path) bool { return p.Until().Before(need) }); r.logs[0].Own() {
+			r.logs = slices.DeleteFunc(paths, func(p binlog.Path) bool { return p.Until().Before(need) })
+			if r.logs[0].Own() {
 				slices.Reverse(r.logs) // the primary knows best what it has committed
 			}
 			return nil
@@ -150,7 +154,8 @@ func (r *restore) shipOwn(ctx context.Context, db *catalog.Database) error {
 	if r.MariaDB == nil {
 		return nil
 	}
-	if info, err := r.serverInfo(ctx); err == nil && info.Timeline != db.Timeline && info.ServerID != db.Position.Primary {
+	info, err := r.serverInfo(ctx)
+	if err == nil && info.Timeline != db.Timeline && info.ServerID != db.Position.Primary {
 		return nil
 	}
 	if err := r.ship(ctx, r.newShipper()); !errors.Is(err, mariadb.ErrDown) {

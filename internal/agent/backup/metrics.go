@@ -33,7 +33,8 @@ func (p *part) Collect(all chan<- prometheus.Metric) {
 	}
 	seconds := func(t time.Time) float64 { return float64(max(t.Unix(), 0)) }
 	s := p.snapshot()
-	last, proven := cmp.Or(s.Last, &Job{}), cmp.Or(s.Proven, &Job{})
+	last := cmp.Or(s.Last, &Job{})
+	proven := cmp.Or(s.Proven, &Job{})
 	gauge(lastMetric, seconds(last.Time))
 	gauge(lastTookMetric, last.Seconds)
 	gauge(provenMetric, seconds(proven.Time))

@@ -28,7 +28,8 @@ func (r *run) pack(ctx context.Context, lastAttempt bool) error {
 			return fmt.Errorf("back up the files: %w", filesErr)
 		}
 		r.lose(catalog.NoFolder, "/", "the folders are not backed up", filesErr)
-		m.Files, r.found = nil, nil
+		m.Files = nil
+		r.found = nil
 	}
 	m.Time = r.Now().UTC()
 	switch err := r.packDatabase(ctx); {
@@ -45,7 +46,8 @@ func (r *run) pack(ctx context.Context, lastAttempt bool) error {
 }
 
 func (r *run) packFiles(ctx context.Context) (err error) {
-	m, f := &r.made, r.made.Files
+	m := &r.made
+	f := r.made.Files
 	if f == nil {
 		return nil
 	}
@@ -56,7 +58,8 @@ func (r *run) packFiles(ctx context.Context) (err error) {
 	var p tree.Packed
 	pack := func(w io.Writer) (err error) { p, err = job.Pack(ctx, w); return err }
 	r.Meter.Begin("looking for changed files", 0, "")
-	if f.Archive, err = r.repo.Write(ctx, m.ID+"/files.tar", pack); errors.Is(err, tree.ErrRenamed) {
+	f.Archive, err = r.repo.Write(ctx, m.ID+"/files.tar", pack)
+	if errors.Is(err, tree.ErrRenamed) {
 		m.Notes.Add("a folder was renamed or replaced while tar ran, so this backup holds all files")
 		job.Base = job.Base.Forget()
 		f.Archive, err = r.repo.Write(ctx, m.ID+"/files.tar", pack)
@@ -81,7 +84,8 @@ func (r *run) packFiles(ctx context.Context) (err error) {
 }
 
 func (r *run) packDatabase(ctx context.Context) (err error) {
-	m, db := &r.made, r.made.Database
+	m := &r.made
+	db := r.made.Database
 	if db == nil {
 		return nil
 	}
@@ -105,7 +109,10 @@ func (r *run) packDatabase(ctx context.Context) (err error) {
 		m.Notes.Add("the checksums are of the copy, and not of the live tables, because %s", p.Doubt)
 	}
 	m.Time = r.Now().Add(-time.Since(p.Time)).UTC()
-	db.FromLSN, db.ToLSN, db.Tables, db.Position = p.FromLSN, p.ToLSN, len(p.Tables), r.position(p.Moment)
+	db.FromLSN = p.FromLSN
+	db.ToLSN = p.ToLSN
+	db.Tables = len(p.Tables)
+	db.Position = r.position(p.Moment)
 	m.Notes.AddSome(unnoted(p.Tables))
 	r.noteGaps(p)
 	r.tables = siteTables(p.Tables)
@@ -132,7 +139,8 @@ func (r *run) position(m mariadb.Moment) binlog.Position {
 		r.made.Warnings.Add("restore --to can't go on from this backup: %v", err)
 		return at
 	}
-	at.Log, at.Offset = l.Key, m.Offset
+	at.Log = l.Key
+	at.Offset = m.Offset
 	// The GTID is a place in the primary's logs, unless the replica has logged nothing yet, or last logged a write of its own.
 	if m.GTID != "" && (r.server.Flavor == flavor.MySQL || !strings.Contains(m.GTID, fmt.Sprintf("-%d-", r.server.ServerID))) {
 		at.Primary = r.server.PrimaryID

@@ -54,7 +54,8 @@ func (p *part) Set(c Config) {
 	defer p.mu.Unlock()
 	close(p.changed)
 	c.Repository = c.Repository.PacedBy(&p.dialer)
-	p.config, p.changed = c, make(chan struct{})
+	p.config = c
+	p.changed = make(chan struct{})
 }
 
 func (p *part) update(change func(*PartState)) {
@@ -71,7 +72,8 @@ func (p *part) snapshot() PartState {
 	defer p.mu.Unlock()
 	s := p.state
 	s.Overdue = p.config.overdue(s.Last, time.Now()) // here, because the scheduler may be what hangs
-	if s.Problems = maps.Clone(s.Problems); s.Running != "" {
+	s.Problems = maps.Clone(s.Problems)
+	if s.Running != "" {
 		s.Progress = new(p.meter.Report())
 	}
 	return s
@@ -94,7 +96,8 @@ type turn func(context.Context) (time.Duration, error)
 func (p *part) loop(ctx context.Context, task string, begin func(*Site) turn) {
 	for ctx.Err() == nil {
 		p.mu.Lock()
-		config, changed := p.config, p.changed
+		config := p.config
+		changed := p.changed
 		p.mu.Unlock()
 		wait := func(d time.Duration, err error) (goOn bool) {
 			p.report(ctx, task, err)
@@ -136,7 +139,8 @@ func (p *part) report(ctx context.Context, task string, err error) {
 	var failed bool
 	p.update(func(s *PartState) {
 		_, failed = s.Problems[task]
-		if delete(s.Problems, task); err != nil {
+		delete(s.Problems, task)
+		if err != nil {
 			s.Problems[task] = err.Error()
 		}
 	})

@@ -64,7 +64,8 @@ func (r *restore) checkTables(ctx context.Context, p *Preflight) error {
 	if err != nil {
 		return err
 	}
-	if p.Missing = !slices.ContainsFunc(tables, r.wanted); p.Missing && !r.replays() {
+	p.Missing = !slices.ContainsFunc(tables, r.wanted)
+	if p.Missing && !r.replays() {
 		item := r.databaseItem(r.Database)
 		return fmt.Errorf("backup %s has no %s %q: check the name, or give a time at which it existed", p.Backup, item.Kind, item.Name)
 	}

@@ -96,7 +96,8 @@ func (s *Site) planKeeping(ctx context.Context, c *catalog.Catalog, keep map[*ca
 		if errors.Is(b.Unreadable, archive.ErrNewer) { // it may stand on any of the others
 			return nil, b.Unreadable
 		}
-		if p.Backups = append(p.Backups, Verdict{b.ID, b.Size(), keep[b]}); keep[b] != "" {
+		p.Backups = append(p.Backups, Verdict{b.ID, b.Size(), keep[b]})
+		if keep[b] != "" {
 			kept = append(kept, b)
 		}
 	}
@@ -106,7 +107,8 @@ func (s *Site) planKeeping(ctx context.Context, c *catalog.Catalog, keep map[*ca
 	p.Logs = logs.Expired(catalog.Positions(kept))
 	for _, id := range c.Unfinished {
 		// Another server may still be writing this backup, so delete it only together with a newer backup.
-		if gone := p.removed(); len(gone) > 0 && id < gone[0] && !slices.ContainsFunc(kept, func(b *catalog.Backup) bool { return b.Parent == id }) {
+		gone := p.removed()
+		if len(gone) > 0 && id < gone[0] && !slices.ContainsFunc(kept, func(b *catalog.Backup) bool { return b.Parent == id }) {
 			p.Unfinished = append(p.Unfinished, id)
 		}
 	}

@@ -30,7 +30,8 @@ func pruneAppendOnly(ctx context.Context, f *served.Folder, folder string, keep 
 		return nil, err
 	}
 	defer end()
-	start, rewound := policy.Start(), filepath.Join(work, "past")
+	start := policy.Start()
+	rewound := filepath.Join(work, "past")
 	if err := f.Rewind(start, rewound); err != nil {
 		return nil, err
 	}
@@ -63,7 +64,8 @@ func (s *Site) planWithin(ctx context.Context, past *Site) (*Pruned, error) {
 	if err != nil {
 		return nil, err
 	}
-	keep, expired := c.Keep(s.Keep), old.removed()
+	keep := c.Keep(s.Keep)
+	expired := old.removed()
 	for _, b := range c.Backups {
 		if !slices.Contains(expired, b.ID) {
 			keep[b] = cmp.Or(keep[b], "append-only")

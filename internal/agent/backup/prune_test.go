@@ -108,7 +108,8 @@ func TestPruneStopsAtANewerFormat(t *testing.T) {
 
 func TestPruneHeedsARunningVerify(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, done := siteToPrune(t), make(chan error)
+		s := siteToPrune(t)
+		done := make(chan error)
 		lock, err := s.lock(t.Context(), verifying)
 		must.NoError(t, err)
 		go func() {

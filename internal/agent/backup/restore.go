@@ -71,7 +71,8 @@ func (s *Site) Restore(ctx context.Context, q Request) (result Restored, err err
 	}
 	started := time.Now()
 	r := &restore{Site: s, Request: q, work: work, folders: swap.Journal{Path: s.folderJournal()}, tables: mariadb.Transfer{Journal: s.tableJournal(), Beside: q.Beside}}
-	if err = r.plan(ctx); err == nil {
+	err = r.plan(ctx)
+	if err == nil {
 		err = r.carryOut(ctx)
 	}
 	if sqlconn.IsLost(err) {
@@ -97,7 +98,8 @@ func (r *restore) plan(ctx context.Context) (err error) {
 		r.Into = r.copyFolder()
 	}
 	if r.Into != "" {
-		if entries, err := os.ReadDir(r.Into); len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
+		entries, err := os.ReadDir(r.Into)
+		if len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("--into %q: expected an empty or new folder", r.Into)
 		}
 	}
@@ -112,12 +114,15 @@ func (r *restore) plan(ctx context.Context) (err error) {
 		return err
 	}
 	defer func() { r.noteLacks(b) }()
-	r.result.ID, r.asOf = b.ID, cmp.Or(r.To, b.Time)
-	if r.chain, err = r.catalog.Chain(b); err != nil || !r.wantsDatabase() {
+	r.result.ID = b.ID
+	r.asOf = cmp.Or(r.To, b.Time)
+	r.chain, err = r.catalog.Chain(b)
+	if err != nil || !r.wantsDatabase() {
 		return err
 	}
 	if r.chain.last().Database.Layout.LowerCase == 1 {
-		r.Database, r.Table = strings.ToLower(r.Database), strings.ToLower(r.Table)
+		r.Database = strings.ToLower(r.Database)
+		r.Table = strings.ToLower(r.Table)
 	}
 	if err := r.avoidDamage(ctx); err != nil {
 		return err
@@ -168,7 +173,8 @@ func (r *restore) unfinished() string { return filepath.Join(r.Into, "unfinished
 func (r *restore) deliver() error {
 	if !r.DryRun {
 		for _, name := range []string{"files", r.dataName()} {
-			if err := os.Rename(filepath.Join(r.unfinished(), name), filepath.Join(r.Into, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			err := os.Rename(filepath.Join(r.unfinished(), name), filepath.Join(r.Into, name))
+			if err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return err
 			}
 		}
@@ -193,7 +199,8 @@ func (r *restore) putInForce(ctx context.Context) error {
 		if l.Replaced {
 			item.Aside = archive.Text(l.Old)
 		}
-		if r.result.Items = append(r.result.Items, item); l.Problem != "" {
+		r.result.Items = append(r.result.Items, item)
+		if l.Problem != "" {
 			r.result.Problems.Add("a trigger, view, routine, event or foreign key of %q is missing: %s", l.Database, l.Problem)
 		}
 	}

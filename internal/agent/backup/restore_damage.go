@@ -37,7 +37,8 @@ func (r *restore) avoidDamage(ctx context.Context) error {
 	switch {
 	case r.ID == "" && older != nil && r.tablesToo() && r.Folder == "" && (r.replays() || r.Table != "" && first >= 0):
 		r.result.Notes.Add("starting from an older backup, because %s lacks the damaged table %q", b.ID, damaged[max(first, 0)])
-		if r.result.ID = older.ID; r.To.IsZero() {
+		r.result.ID = older.ID
+		if r.To.IsZero() {
 			r.asOf = older.Time
 		}
 		r.chain, err = r.catalog.Chain(older)

@@ -27,7 +27,8 @@ func (r *restore) findServer(ctx context.Context) (err error) {
 	if r.MariaDB == nil {
 		return errors.New("the backup has a database, but the configuration has no mariadb block: add one, or use --folder or --into")
 	}
-	if r.tables.Live, err = r.MariaDB.Connect(ctx); err == nil {
+	r.tables.Live, err = r.MariaDB.Connect(ctx)
+	if err == nil {
 		err = checkFit(b, r.tables.Live.Version())
 	}
 	if err == nil || errors.Is(err, mariadb.ErrDown) {
@@ -74,14 +75,18 @@ func (r *restore) flavor() flavor.Flavor {
 func (r *restore) dataName() string { return strings.ToLower(string(r.flavor())) }
 
 func (r *restore) databaseItem(database string) Item {
-	kind, name := "database", database
+	kind := "database"
+	name := database
 	switch {
 	case r.Into != "":
-		kind, name = "data directory", filepath.Join(r.Into, r.dataName())
+		kind = "data directory"
+		name = filepath.Join(r.Into, r.dataName())
 	case r.datadir != "":
-		kind, name = "data directory", r.datadir
+		kind = "data directory"
+		name = r.datadir
 	case r.Table != "":
-		kind, name = "table", database+"."+r.Table
+		kind = "table"
+		name = database + "." + r.Table
 	}
 	return Item{Kind: kind, Name: archive.Text(name), Time: r.asOf}
 }
@@ -98,7 +103,8 @@ func (r *restore) stageDatabase(ctx context.Context) error {
 		return r.revive(ctx, filepath.Join(r.work, "mariadb"), r.stageTables)
 	}
 	shutdown := func(ctx context.Context, s *mariadb.Scratch) error { return s.Shutdown(ctx) }
-	if r.staged = append(r.staged, r.databaseItem("")); r.Into != "" {
+	r.staged = append(r.staged, r.databaseItem(""))
+	if r.Into != "" {
 		if err := os.MkdirAll(r.unfinished(), 0o700); err != nil {
 			return err
 		}
@@ -134,7 +140,8 @@ func (r *restore) listDatabases(ctx context.Context) error {
 		return err
 	}
 	for _, t := range tables {
-		if item := r.databaseItem(t.Database); !wire.IsDroverDatabase(t.Database) && !slices.Contains(r.staged, item) {
+		item := r.databaseItem(t.Database)
+		if !wire.IsDroverDatabase(t.Database) && !slices.Contains(r.staged, item) {
 			r.staged = append(r.staged, item)
 		}
 	}
@@ -165,7 +172,8 @@ func (r *restore) revive(ctx context.Context, data string, use func(context.Cont
 
 func (r *restore) replay(ctx context.Context, scratch *mariadb.Scratch) error {
 	replay, err := r.fetchLogs(ctx)
-	if r.result.Transactions = replay.Transactions; err != nil || replay.Transactions == 0 {
+	r.result.Transactions = replay.Transactions
+	if err != nil || replay.Transactions == 0 {
 		return err
 	}
 	if err := scratch.Replay(ctx, replay.Files, replay.Offset, r.step("replaying", "transactions")(int64(replay.Transactions))); err != nil {

@@ -10,7 +10,8 @@ import (
 )
 
 func (r *restore) stageFiles(ctx context.Context) error {
-	b, targets := r.chain.last(), []string{r.Folder}
+	b := r.chain.last()
+	targets := []string{r.Folder}
 	if b.Files == nil || r.Folder == "" && !r.everything() {
 		return nil
 	}
@@ -42,7 +43,8 @@ func (r *restore) stageFiles(ctx context.Context) error {
 		if r.Into != "" {
 			item.Name = archive.Text(filepath.Join(r.Into, "files", target))
 		}
-		if r.staged = append(r.staged, item); !r.DryRun {
+		r.staged = append(r.staged, item)
+		if !r.DryRun {
 			if err := r.stageFolder(ctx, m, target); err != nil {
 				return err
 			}

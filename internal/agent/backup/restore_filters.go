@@ -56,7 +56,8 @@ func (r *restore) inexact(reason string) error {
 // produced other values. The binary log formats ROW and MIXED log the values themselves.
 func (r *restore) checkStatements(ctx context.Context, scratch *mariadb.Scratch, replay binlog.Replay) (err error) {
 	var function string
-	if settings := r.chain.last().Database.Settings; replay.Unrepeatable != nil {
+	settings := r.chain.last().Database.Settings
+	if replay.Unrepeatable != nil {
 		function = replay.Unrepeatable.Function
 	} else if settings != nil && settings.Format == "STATEMENT" {
 		function, err = scratch.Unrepeatable(ctx, r.Database)

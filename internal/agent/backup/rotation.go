@@ -40,7 +40,8 @@ func (p *part) VerifySecret(ctx context.Context, path string, c secrets.Change) 
 	trial := filepath.Join(p.host.State, "trial.ssh")
 	defer os.Remove(trial) //nolint:errcheck // only root can read a leftover
 	return verifyKeys(repository.String(), c, func(key string) error {
-		if repository.Key = trial; key == c.Values()[0] {
+		repository.Key = trial
+		if key == c.Values()[0] {
 			repository.Key = path
 		} else if err := atomicfile.Write(trial, []byte(key), 0o600); err != nil {
 			return err

@@ -37,7 +37,8 @@ func TestVerifyKeys(t *testing.T) {
 }
 
 func TestRotationConcernsOnlyTheSharedKey(t *testing.T) {
-	shared, copied := t.TempDir()+"/backup.ssh", t.TempDir()+"/backup.ssh"
+	shared := t.TempDir() + "/backup.ssh"
+	copied := t.TempDir() + "/backup.ssh"
 	c := secrets.Change{Old: remote.NewKeyText(), New: remote.NewKeyText()}
 	if err := errors.Join(os.WriteFile(shared, []byte(c.Old), 0o600), os.WriteFile(copied, []byte(c.Old), 0o600)); err != nil {
 		t.Fatal(err)

@@ -70,7 +70,8 @@ func (s *Site) run(ctx context.Context, kind catalog.Kind, o options) (*Made, er
 	if err := s.recover(ctx); err != nil {
 		m.Warnings.Add("%v", err)
 	}
-	if r.look(ctx); m.Files == nil && m.Database == nil {
+	r.look(ctx)
+	if m.Files == nil && m.Database == nil {
 		return nil, m.Problems.Err()
 	}
 	if err := r.takeWithRetries(ctx); err != nil {
@@ -157,14 +158,17 @@ func (r *run) takeWithRetries(ctx context.Context) error {
 		if err := r.take(ctx, n == attempts); !errors.Is(err, mariadb.ErrRenamed) || n == attempts {
 			return err
 		}
-		if *r = before; r.made.Kind != catalog.Full {
-			r.made.Kind, r.made.WhyFull = catalog.Full, mariadb.ErrRenamed.Error()
+		*r = before
+		if r.made.Kind != catalog.Full {
+			r.made.Kind = catalog.Full
+			r.made.WhyFull = mariadb.ErrRenamed.Error()
 		}
 	}
 }
 
 func (r *run) take(ctx context.Context, lastAttempt bool) error {
-	m, started := &r.made, time.Now()
+	m := &r.made
+	started := time.Now()
 	c, err := r.tidy(ctx)
 	if err != nil {
 		return err

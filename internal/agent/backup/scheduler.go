@@ -39,7 +39,8 @@ type retry struct {
 func (r *retry) ready() bool { return !time.Now().Before(r.next) }
 
 func (r *retry) note(err error, first, longest time.Duration) {
-	if r.pause = min(max(2*r.pause, first), longest); err == nil {
+	r.pause = min(max(2*r.pause, first), longest)
+	if err == nil {
 		r.pause = 0
 	}
 	r.next = time.Now().Add(r.pause)
@@ -49,7 +50,8 @@ func (p *part) scheduler(site *Site) turn {
 	site.Meter = &p.meter
 	s := &scheduler{Site: site, part: p, started: time.Now()}
 	return func(ctx context.Context) (time.Duration, error) {
-		err, pause := s.turn(ctx), s.beat()
+		err := s.turn(ctx)
+		pause := s.beat()
 		if next := p.snapshot().Next; next != nil && next.Time.After(s.Now()) {
 			pause = min(pause, next.Time.Sub(s.Now()))
 		}
@@ -83,7 +85,8 @@ func (s *scheduler) turn(ctx context.Context) error {
 		return err
 	}
 	// The pause between attempts at a complete backup must not delay the schedule of the incomplete ones.
-	if next := s.next(s.catalog, s.Now(), (*catalog.Backup).Valid); next != nil && next.Time.After(s.Now()) && next.Time.Before(s.backups.next) {
+	next := s.next(s.catalog, s.Now(), (*catalog.Backup).Valid)
+	if next != nil && next.Time.After(s.Now()) && next.Time.Before(s.backups.next) {
 		s.backups.next = next.Time
 	}
 	verifier := servers[max(slices.IndexFunc(servers, func(s Server) bool { return s.HasKey }), 0)]
@@ -122,7 +125,9 @@ func (s *scheduler) refresh(ctx context.Context, must bool) error {
 	if err != nil {
 		return err
 	}
-	s.catalog, s.read, s.stamp = c, time.Now(), stamp
+	s.catalog = c
+	s.read = time.Now()
+	s.stamp = stamp
 	status, err := s.status(ctx, c)
 	s.logsEnd = status.Until
 	s.part.update(func(p *PartState) {

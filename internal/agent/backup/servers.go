@@ -58,7 +58,8 @@ func (s *Site) self(ctx context.Context) (Server, mariadb.Info) {
 		return me, mariadb.Info{}
 	}
 	info, err := s.serverInfo(ctx)
-	me.ServerID, me.Filtered = info.ServerID, info.Filters.Any()
+	me.ServerID = info.ServerID
+	me.Filtered = info.Filters.Any()
 	switch {
 	case err != nil:
 		me.Role = NoDatabase

@@ -163,7 +163,8 @@ func readKeepFull(c *Config, l *keyword.Line) (err error) {
 
 func readKeepFor(c *Config, l *keyword.Line) error {
 	d, doubtful, err := l.Retention(notPruned)
-	c.Keep.For, c.Keep.Doubtful = d, c.Keep.Doubtful || doubtful
+	c.Keep.For = d
+	c.Keep.Doubtful = c.Keep.Doubtful || doubtful
 	return err
 }
 

@@ -39,7 +39,8 @@ func TestWarnings(t *testing.T) {
 		must.NoError(t, os.WriteFile(dir+"/conf", []byte(text), 0o600))
 		got := ""
 		c, err := daemon.Settings[Config](Kind(), dir+"/conf", syntax.Options{ID: "me"}, func(f syntax.Finding) { got += f.Reason })
-		if got = strings.ReplaceAll(got, dir, "DIR"); err != nil || got != row.want || c.Keep.Doubtful != strings.HasSuffix(row.want, held) {
+		got = strings.ReplaceAll(got, dir, "DIR")
+		if err != nil || got != row.want || c.Keep.Doubtful != strings.HasSuffix(row.want, held) {
 			t.Errorf("%s: got %q, %+v, %v; want %q", row.name, got, c.Keep, err, row.want)
 		}
 	}

@@ -91,7 +91,8 @@ func (r *run) absent(path string) bool {
 // true in that case, and also if the folder or mount contains one of the missing folders or mounts listed in absent. The
 // files of those don't count as shrinkage, and neither do the old releases of a tree that has its current one.
 func (r *run) checkArea(old catalog.Area, absent []catalog.Area) (lacking bool) {
-	path, name := resolve(string(old.Path)), fmt.Sprintf("%q", old.Path)
+	path := resolve(string(old.Path))
+	name := fmt.Sprintf("%q", old.Path)
 	if path == "/" {
 		name = "the site"
 	}
@@ -99,8 +100,11 @@ func (r *run) checkArea(old catalog.Area, absent []catalog.Area) (lacking bool) 
 	for _, inner := range absent {
 		if at := resolve(string(inner.Path)); tree.Within(at, path) {
 			innerFiles, innerBytes := r.found.Total(at)
-			files, bytes, lacking = files-innerFiles, bytes-innerBytes, true
-			old.Files, old.Bytes = old.Files-inner.Files, old.Bytes-inner.Bytes
+			files = files - innerFiles
+			bytes = bytes - innerBytes
+			lacking = true
+			old.Files = old.Files - inner.Files
+			old.Bytes = old.Bytes - inner.Bytes
 		}
 	}
 	switch {

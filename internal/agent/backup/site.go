@@ -90,7 +90,8 @@ func (s *Site) lock(ctx context.Context, l lane) (*os.File, error) {
 	}
 	f, err := os.OpenFile(s.lockFile(l), os.O_RDWR|os.O_CREATE, 0o600)
 	for first := true; err == nil; first = false {
-		if err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB); err == nil {
+		err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+		if err == nil {
 			return f, nil
 		}
 		if errors.Is(err, unix.EWOULDBLOCK) {

@@ -38,7 +38,8 @@ func (s *Site) status(ctx context.Context, c *catalog.Catalog) (Status, error) {
 		st.Incomplete.Lacks.AddSome(b.Missing().Lines())
 	}
 	for _, b := range c.Backups {
-		if st.Bytes += b.Size(); !b.Valid() {
+		st.Bytes += b.Size()
+		if !b.Valid() {
 			st.Broken++
 		}
 		if whole(b) {
@@ -67,7 +68,8 @@ func reach(c *catalog.Catalog, index binlog.Index) (from, until time.Time) {
 		if len(paths) == 0 || paths[0].Until().Before(from) {
 			break
 		}
-		if from = b.Time.Truncate(time.Second); until.IsZero() {
+		from = b.Time.Truncate(time.Second)
+		if until.IsZero() {
 			until = lastSecond(paths[0])
 		}
 	}

@@ -69,7 +69,8 @@ func (s *Site) unpackFiles(ctx context.Context, c chain, m tree.Manifest, root, 
 
 func (s *Site) compareFiles(ctx context.Context, m tree.Manifest, root, top string, total *Compared) error {
 	files, bytes := m.Total(top)
-	total.Files, total.Bytes = total.Files+files, total.Bytes+bytes
+	total.Files = total.Files + files
+	total.Bytes = total.Bytes + bytes
 	return m.Compare(ctx, root, top, s.step("comparing files", progress.Bytes)(bytes))
 }
 
@@ -109,7 +110,8 @@ func (s *Site) proveDatabase(ctx context.Context, db *catalog.Database, data, wo
 	}
 	for _, t := range tables {
 		if t.Sum != "" {
-			total.Tables, total.Rows = total.Tables+1, total.Rows+t.Rows
+			total.Tables = total.Tables + 1
+			total.Rows = total.Rows + t.Rows
 		}
 	}
 	total.Notes.AddSome(unnoted(tables))

@@ -114,11 +114,14 @@ func (v *verifier) verify(ctx context.Context, b *catalog.Backup, result *Verifi
 			if err := v.checkHashes(ctx, chain{link}); err != nil {
 				return err
 			}
-			v.hashed[link.ID], link.Check.Hashed, link.Check.Damage = true, v.Now().UTC(), ""
+			v.hashed[link.ID] = true
+			link.Check.Hashed = v.Now().UTC()
+			link.Check.Damage = ""
 			save(link)
 		}
 	}
-	if result.Bases = len(c) - 1; result.Depth != Hashes {
+	result.Bases = len(c) - 1
+	if result.Depth != Hashes {
 		if err := v.rehearse(ctx, c, result); err != nil {
 			if _, failed := errors.AsType[*exec.ExitError](err); failed {
 				b.Check.Failed = true
@@ -127,7 +130,8 @@ func (v *verifier) verify(ctx context.Context, b *catalog.Backup, result *Verifi
 			return err
 		}
 	}
-	if result.Seconds = time.Since(started).Round(time.Millisecond).Seconds(); result.Depth == Restore {
+	result.Seconds = time.Since(started).Round(time.Millisecond).Seconds()
+	if result.Depth == Restore {
 		b.Check = catalog.Check{Hashed: b.Check.Hashed, Proven: v.Now().UTC(), Seconds: result.Seconds}
 		save(b)
 	} else if b.Check.Mismatch != "" {
@@ -195,7 +199,8 @@ func (v *verifier) checkLogs(ctx context.Context, b *catalog.Backup, result *Ver
 	for _, p := range index.Paths(b.Database.Position) {
 		count := v.step("checking binary logs", progress.Bytes)(p.Size())
 		for _, l := range p.Logs {
-			if result.Logs++; v.hashed[l.Key] {
+			result.Logs++
+			if v.hashed[l.Key] {
 				continue
 			}
 			if err := l.Check(ctx, v.repo, count); err != nil {
@@ -211,7 +216,8 @@ func (v *verifier) checkLogs(ctx context.Context, b *catalog.Backup, result *Ver
 // does not count it. Other errors, such as a full disk or a network failure, are not the backup's fault.
 func (s *Site) blame(ctx context.Context, c *catalog.Catalog, b *catalog.Backup, err error) {
 	if damage, is := errors.AsType[*archive.DamageError](err); is {
-		if b = c.Get(path.Dir(damage.Name)); b == nil || b.Unreadable != nil {
+		b = c.Get(path.Dir(damage.Name))
+		if b == nil || b.Unreadable != nil {
 			return
 		}
 		b.Check.Damage = damage.Error()

@@ -53,7 +53,8 @@ func Examine(ctx context.Context, r *examine.Report, o Options) error {
 	}
 	c := &checkup{Options: o, facts: f, report: r}
 	c.readRecord()
-	if c.complete(); len(c.VIPs) == 0 {
+	c.complete()
+	if len(c.VIPs) == 0 {
 		return nil
 	}
 	if !firewall.ReadGeneration().Empty {

@@ -34,7 +34,8 @@ func healthy() *checkup {
 }
 
 func withTunnel(c *checkup, all int, addresses []netip.Prefix) {
-	c.Mode, c.facts.rpFilter = TUN, all
+	c.Mode = TUN
+	c.facts.rpFilter = all
 	c.facts.devices = append(c.facts.devices, device{name: "tunl0", up: true, noARP: true, tunnel: true, addresses: addresses})
 }
 
@@ -55,7 +56,8 @@ func TestDirectorIsNoRealServer(t *testing.T) {
 	for _, serves := range []bool{false, true} {
 		c := healthy()
 		c.report.Directs = map[string]bool{"192.0.2.100": serves}
-		if c.complete(); (len(c.VIPs) == 1) != serves || (len(c.report.NotExamined) == 1) == serves {
+		c.complete()
+		if (len(c.VIPs) == 1) != serves || (len(c.report.NotExamined) == 1) == serves {
 			t.Errorf("a real server too: %v; got the VIPs %v and the notes %v", serves, c.VIPs, c.report.NotExamined)
 		}
 	}
@@ -73,16 +75,21 @@ func TestFindingsAndRepairs(t *testing.T) {
 		{"healthy", func(*checkup) {}, nil, nil},
 		{"no VIP", func(c *checkup) { c.facts.devices[0].addresses = nil }, nil, []string{"vip_missing", hideFromARP, "ip address add 192.0.2.100/32 dev lo"}},
 		{"a local route", func(c *checkup) {
-			c.facts.devices[0].addresses, c.facts.isLocal = nil, netip.MustParsePrefix("192.0.2.96/28").Contains
+			c.facts.devices[0].addresses = nil
+			c.facts.isLocal = netip.MustParsePrefix("192.0.2.96/28").Contains
 		}, nil, nil},
 		{"no VIP on a director", func(c *checkup) {
-			c.facts.devices[0].addresses, c.report.Roles = nil, []examine.Role{examine.IPVS}
+			c.facts.devices[0].addresses = nil
+			c.report.Roles = []examine.Role{examine.IPVS}
 		}, nil, []string{"vip_missing"}},
 		{"no VIP beside keepalived", func(c *checkup) {
-			c.facts.devices[0].addresses, c.report.Roles = nil, []examine.Role{examine.Keepalived}
+			c.facts.devices[0].addresses = nil
+			c.report.Roles = []examine.Role{examine.Keepalived}
 		}, nil, []string{"vip_missing"}},
 		{"REDIRECT needs no VIP", func(c *checkup) {
-			c.facts.devices[0].addresses, c.facts.listeners, c.facts.firewall = nil, listening("192.0.2.11:80"), fakeRules{redirects: true}
+			c.facts.devices[0].addresses = nil
+			c.facts.listeners = listening("192.0.2.11:80")
+			c.facts.firewall = fakeRules{redirects: true}
 		}, nil, nil},
 		{"the firewall denies the VIP", func(c *checkup) { c.facts.firewall = fakeRules{denied: vip[0]} }, nil, []string{"vip_filtered"}},
 		{"the firewall denies far clients", func(c *checkup) { c.facts.firewall = fakeRules{denied: prefixes("0.0.0.0/0")[0]} }, nil, nil},
@@ -90,23 +97,38 @@ func TestFindingsAndRepairs(t *testing.T) {
 			"vip_prefix", "ip address delete 192.0.2.100/24 dev lo && ip address add 192.0.2.100/32 dev lo",
 		}},
 		{"a guessed VIP is not repaired", func(c *checkup) {
-			c.VIPs, c.Guess, c.facts.devices[0].addresses = nil, true, prefixes("192.0.2.100/24")
+			c.VIPs = nil
+			c.Guess = true
+			c.facts.devices[0].addresses = prefixes("192.0.2.100/24")
 		}, nil, []string{"vip_prefix"}},
 		{"both ARP settings", func(*checkup) {}, []realserver.Leak{{Answers: true, Settings: []string{"a=1"}}, {Settings: []string{"b;c=2"}}}, []string{"answers_arp", "sysctl -w a=1 'b;c'=2"}},
 		{"the VIP on eth0", func(*checkup) {}, []realserver.Leak{{Answers: true, Fix: "ip address delete"}}, []string{"answers_arp"}},
 		{"its own address only", func(c *checkup) { c.facts.listeners = listening("192.0.2.11:80") }, nil, []string{"vip_no_listener"}},
-		{"the same without a port", func(c *checkup) { c.VIPs, c.Guess, c.facts.listeners = nil, true, listening("192.0.2.11:80") }, nil, []string{"vip_no_listener"}},
+		{"the same without a port", func(c *checkup) {
+			c.VIPs = nil
+			c.Guess = true
+			c.facts.listeners = listening("192.0.2.11:80")
+		}, nil, []string{"vip_no_listener"}},
 		{"another port", func(c *checkup) { c.facts.listeners = listening("[::]:8080") }, nil, []string{"vip_no_listener"}},
 		{"no default route", func(c *checkup) { c.facts.defaults[0].ipv6 = true }, nil, []string{"no_route_back"}},
 		{"no tunnel", func(c *checkup) { c.Mode = TUN }, nil, []string{"tunnel_missing"}},
-		{"Drover's tunnel", func(c *checkup) { c.Mode, c.unpacks = TUN, true }, nil, nil},
+		{"Drover's tunnel", func(c *checkup) {
+			c.Mode = TUN
+			c.unpacks = true
+		}, nil, nil},
 		{"a strict filter", func(c *checkup) { withTunnel(c, 1, vip) }, nil, []string{"tunnel_rp_filter", loosen}},
 		{"a loose filter", func(c *checkup) { withTunnel(c, 2, vip) }, nil, nil},
 		{"a loose filter without an address", func(c *checkup) { withTunnel(c, 2, nil) }, nil, []string{"tunnel_rp_filter", loosen, "ip address add 192.0.2.100/32 dev tunl0"}},
 		{"NAT needs no VIP", func(c *checkup) {
-			c.Mode, c.Gateway, c.facts.devices[0].addresses, c.facts.listeners = NAT, c.facts.defaults[0].gateway, nil, listening("192.0.2.11:80")
+			c.Mode = NAT
+			c.Gateway = c.facts.defaults[0].gateway
+			c.facts.devices[0].addresses = nil
+			c.facts.listeners = listening("192.0.2.11:80")
 		}, nil, nil},
-		{"NAT by another gateway", func(c *checkup) { c.Mode, c.Gateway = NAT, netip.MustParseAddr("192.0.2.1") }, nil, []string{"wrong_gateway"}},
+		{"NAT by another gateway", func(c *checkup) {
+			c.Mode = NAT
+			c.Gateway = netip.MustParseAddr("192.0.2.1")
+		}, nil, []string{"wrong_gateway"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			c := healthy()
@@ -136,7 +158,8 @@ func TestParseListeners(t *testing.T) {
 `
 	got, err := parseListeners(strings.NewReader(table), true)
 	want := append(listening("192.0.2.11:80"), listening("[2001:db8::100]:443")...)
-	if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b listener) bool { return a == b })); err != nil || diff != "" {
+	diff := cmp.Diff(want, got, cmp.Comparer(func(a, b listener) bool { return a == b }))
+	if err != nil || diff != "" {
 		t.Errorf("error %v (-want +got):\n%s", err, diff)
 	}
 }

@@ -88,7 +88,8 @@ func readFacts() (*facts, error) {
 		}
 		for _, own := range addresses {
 			addr, _ := netip.AddrFromSlice(own.IP)
-			if bits, _ := own.Mask.Size(); own.LinkIndex == a.Index && addr.Unmap().IsGlobalUnicast() {
+			bits, _ := own.Mask.Size()
+			if own.LinkIndex == a.Index && addr.Unmap().IsGlobalUnicast() {
 				d.addresses = append(d.addresses, netip.PrefixFrom(addr.Unmap(), bits))
 			}
 		}

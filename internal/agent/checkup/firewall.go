@@ -26,7 +26,8 @@ func (c *checkup) arrivals(vip netip.AddrPort) (packets []firewall.Packet, own [
 	for _, d := range c.facts.devices {
 		for _, p := range d.addresses {
 			if c.facts.firewall != nil && c.Mode != NAT && d.up && !d.hides() && p.Addr().Is4() == client.Is4() {
-				packets, own = append(packets, firewall.Packet{Protocol: lvs.TCP, From: client, To: vip, In: d.name}), append(own, p.Addr())
+				packets = append(packets, firewall.Packet{Protocol: lvs.TCP, From: client, To: vip, In: d.name})
+				own = append(own, p.Addr())
 			}
 		}
 	}
@@ -59,7 +60,8 @@ func (c *checkup) filter(vip netip.AddrPort) {
 	onlyVIP := false
 	for i, p := range packets {
 		var denied bool
-		if rule, denied = c.facts.firewall.Denies(p); !denied {
+		rule, denied = c.facts.firewall.Denies(p)
+		if !denied {
 			return
 		}
 		p.To = netip.AddrPortFrom(own[i], vip.Port())

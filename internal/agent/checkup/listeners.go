@@ -36,7 +36,8 @@ func readListeners() (all []listener, err error) {
 			return nil, fmt.Errorf("list sockets: %w", err)
 		}
 		found, err := parseListeners(file, strings.HasPrefix(name, "tcp"))
-		if file.Close(); err != nil {
+		file.Close()
+		if err != nil {
 			return nil, fmt.Errorf("list sockets: %w", err)
 		}
 		all = append(all, found...)
@@ -106,11 +107,14 @@ func (c *checkup) port(vip netip.AddrPort) {
 		others = append(others, l.String())
 	}
 	v := status.Values{"service": vip.String(), "wanted": vip.String(), "listeners": strings.Join(slices.Compact(others), ", ")}
-	if port := strconv.Itoa(int(vip.Port())); c.Mode == NAT {
-		v["wanted"], v["wanted"+problem.InChinese] = "port "+port+" of its own address", "本机地址的 "+port+" 端口"
+	port := strconv.Itoa(int(vip.Port()))
+	if c.Mode == NAT {
+		v["wanted"] = "port " + port + " of its own address"
+		v["wanted"+problem.InChinese] = "本机地址的 " + port + " 端口"
 	}
 	if len(others) == 0 {
-		v["listeners"], v["listeners"+problem.InChinese] = "none on that port", "该端口上没有"
+		v["listeners"] = "none on that port"
+		v["listeners"+problem.InChinese] = "该端口上没有"
 	}
 	c.refused++
 	c.report.Add(problem.VIPNoListener, v)

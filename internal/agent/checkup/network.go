@@ -72,7 +72,8 @@ func (c *checkup) reversePath(d *device, vip netip.Addr) {
 	if effective := max(d.rpFilter, c.facts.rpFilter); effective == 0 || effective != strict && addressed {
 		return
 	}
-	settings, single := []string{"net/ipv4/conf/" + d.name + "/rp_filter=2"}, netip.PrefixFrom(vip, 32)
+	settings := []string{"net/ipv4/conf/" + d.name + "/rp_filter=2"}
+	single := netip.PrefixFrom(vip, 32)
 	commands := []string{realserver.SysctlCommand(settings)}
 	c.offer(commands[0], func() error { return setAll(settings) })
 	if !addressed {
@@ -104,7 +105,8 @@ func (c *checkup) routes() {
 		case named && !slices.Contains(gateways, c.Gateway.String()):
 			v := status.Values{"gateway": c.Gateway.String(), "actual": strings.Join(gateways, ", "), "command": family.ip + " route replace default via " + c.Gateway.String()}
 			if len(gateways) == 0 {
-				v["actual"], v["actual"+problem.InChinese] = "no gateway", "空"
+				v["actual"] = "no gateway"
+				v["actual"+problem.InChinese] = "空"
 			}
 			c.report.Add(problem.WrongGateway, v)
 		case len(routes) == 0:

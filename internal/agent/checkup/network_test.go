@@ -31,9 +31,12 @@ func TestDefaultsInForce(t *testing.T) {
 func TestTunnelOfAnotherFamily(t *testing.T) {
 	for vip, d := range map[string]device{"192.0.2.100:80": {name: "sit0", kind: "sit"}, "[2001:db8::100]:80": {name: "tunl0", kind: "ipip"}} {
 		c := healthy()
-		d.up, d.tunnel = true, true
-		c.VIPs, c.facts.devices = []netip.AddrPort{netip.MustParseAddrPort(vip)}, append(c.facts.devices, d)
-		if c.tunnel(); len(c.report.Findings) != 1 {
+		d.up = true
+		d.tunnel = true
+		c.VIPs = []netip.AddrPort{netip.MustParseAddrPort(vip)}
+		c.facts.devices = append(c.facts.devices, d)
+		c.tunnel()
+		if len(c.report.Findings) != 1 {
 			t.Errorf("%s with only %s: got %v, want a missing tunnel", vip, d.name, c.report.Findings)
 		}
 	}
@@ -41,9 +44,11 @@ func TestTunnelOfAnotherFamily(t *testing.T) {
 
 func TestKubernetesHasNoVIPs(t *testing.T) {
 	c := healthy()
-	c.VIPs, c.Guess = nil, true
+	c.VIPs = nil
+	c.Guess = true
 	c.facts.devices = append(c.facts.devices, device{name: "kube-ipvs0", noARP: true, addresses: prefixes("198.51.100.1/32")})
-	if c.complete(); len(c.VIPs) != 1 {
+	c.complete()
+	if len(c.VIPs) != 1 {
 		t.Errorf("guessed %v, want only the address on lo", c.VIPs)
 	}
 }
@@ -62,7 +67,9 @@ func TestTunnelProgram(t *testing.T) {
 		{realserver.Status{Tunnel: realserver.None}, []string{"tunnel_missing : " + attach}},
 	} {
 		c := healthy()
-		c.unpacks, c.program, c.attach = true, &row.program, attach
+		c.unpacks = true
+		c.program = &row.program
+		c.attach = attach
 		c.tunnel()
 
 		var got []string

@@ -27,16 +27,22 @@ func (c *checkup) arp(leaks []realserver.Leak) {
 	for _, leak := range leaks {
 		if len(leak.Settings) == 0 {
 			c.report.Add(status.AnswersARP, leakValues(&leak, leak.Fix, leak.VIPs+" is on "+leak.Interfaces, leak.VIPs+" 配置在 "+leak.Interfaces+" 上"))
-		} else if settings = append(settings, leak.Settings...); first == nil {
-			first = &leak
+		} else {
+			settings = append(settings, leak.Settings...)
+			if first == nil {
+				first = &leak
+			}
 		}
 	}
 	if first == nil {
 		return
 	}
-	code, name, command := status.AnnouncesARP, "arp_announce", realserver.SysctlCommand(settings)
+	code := status.AnnouncesARP
+	name := "arp_announce"
+	command := realserver.SysctlCommand(settings)
 	if first.Answers {
-		code, name = status.AnswersARP, "arp_ignore"
+		code = status.AnswersARP
+		name = "arp_ignore"
 	}
 	c.report.Add(code, leakValues(first, command, name+" does not hide it on "+first.Interfaces, first.Interfaces+" 的 "+name+" 没有隐藏它"))
 	c.offer(command, func() error { return setAll(settings) })
@@ -64,13 +70,15 @@ func setAll(settings []string) error {
 
 // address checks that the server has the VIP, as a single address or by a local route.
 func (c *checkup) address(vip netip.Addr) {
-	single, found := netip.PrefixFrom(vip, vip.BitLen()), false
+	single := netip.PrefixFrom(vip, vip.BitLen())
+	found := false
 	for _, d := range c.facts.devices {
 		for _, p := range d.addresses {
 			if p.Addr() != vip {
 				continue
 			}
-			if found = true; p != single && d.hides() && c.coversNeighbours(p) {
+			found = true
+			if p != single && d.hides() && c.coversNeighbours(p) {
 				command := fmt.Sprintf("ip address delete %v dev %s && ip address add %v dev %[2]s", p, shell.Quote(d.name), single)
 				c.report.Add(problem.VIPPrefix, status.Values{
 					"vip": vip.String(), "prefix": p.String(), "network": p.Masked().String(), "interface": d.name, "command": command,

@@ -77,7 +77,8 @@ func (c *call) await() (r reply, err error) {
 		c.broken = true
 		return r, err
 	}
-	if l := c.link; r.Status.Epoch > 0 {
+	l := c.link
+	if r.Status.Epoch > 0 {
 		l.update(func() { l.theirs = r.Status })
 		err = l.tree.replica.Meet(replica.Sender{Name: l.Name, Claim: r.Status.Claim})
 	}

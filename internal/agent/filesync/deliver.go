@@ -78,11 +78,13 @@ func (t *tree) batches(offers []replica.Offer) (batches [][]replica.Offer) {
 		return cmp.Or(cmp.Compare(phase(&a), phase(&b)), order)
 	})
 	for len(offers) > 0 {
-		n, size := 0, int64(0)
+		n := 0
+		size := int64(0)
 		for ; n < min(len(offers), batchNames) && size < batchBytes && phase(&offers[n]) == phase(&offers[0]); n++ {
 			size += offers[n].Size
 		}
-		batches, offers = append(batches, offers[:n]), offers[n:]
+		batches = append(batches, offers[:n])
+		offers = offers[n:]
 	}
 	return batches
 }
@@ -105,7 +107,8 @@ func (s *sender) deliver(ctx context.Context) error {
 		return err
 	}
 	s.update(func() { s.sending = len(offers) })
-	done, total := int64(0), sizeOf(offers)
+	done := int64(0)
+	total := sizeOf(offers)
 	s.meter.Begin("sending", total, progress.Bytes)
 	for _, batch := range s.tree.batches(offers) {
 		done += sizeOf(batch)
@@ -170,7 +173,8 @@ func (s *sender) offer(ctx context.Context, batch []replica.Offer) ([]replica.Fa
 		}
 	}
 	sendErr := rsync.Send(ctx, &stream{codec: s.call.codec, count: s.count}, s.tree.Path, files)
-	if r, err = s.call.await(); sendErr != nil && len(r.Failures) > 0 {
+	r, err = s.call.await()
+	if sendErr != nil && len(r.Failures) > 0 {
 		s.tree.host.Log.Debug("rsync failed", "tree", s.tree.Name, "server", s.Name, "error", sendErr)
 	}
 	return r.Failures, err

@@ -16,7 +16,8 @@ import (
 func (t *tree) diff(ctx context.Context, links []*link, meter *progress.Meter) ([]Outcome, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	outcomes, theirs := make([]Outcome, len(links)), make([]map[string]replica.Offer, len(links))
+	outcomes := make([]Outcome, len(links))
+	theirs := make([]map[string]replica.Offer, len(links))
 	var reading sync.WaitGroup
 	for i, l := range links {
 		reading.Go(func() {

@@ -24,7 +24,8 @@ func (t *tree) keepExpiring(ctx context.Context) {
 
 func (t *tree) expire(ctx context.Context) error {
 	tombstones, err := t.replica.Records()
-	if tombstones = slices.DeleteFunc(tombstones, func(o replica.Offer) bool { return o.Kind != disk.Gone }); len(tombstones) == 0 {
+	tombstones = slices.DeleteFunc(tombstones, func(o replica.Offer) bool { return o.Kind != disk.Gone })
+	if len(tombstones) == 0 {
 		return err
 	}
 	var calls []*call
@@ -35,7 +36,8 @@ func (t *tree) expire(ctx context.Context) error {
 		}
 		defer c.Close()
 		theirs, err := c.list(opRecords)
-		if tombstones = slices.DeleteFunc(tombstones, func(o replica.Offer) bool { return theirs[o.Path].Record != o.Record }); err != nil || len(tombstones) == 0 {
+		tombstones = slices.DeleteFunc(tombstones, func(o replica.Offer) bool { return theirs[o.Path].Record != o.Record })
+		if err != nil || len(tombstones) == 0 {
 			return err
 		}
 		calls = append(calls, c)

@@ -62,7 +62,10 @@ func (s *sender) prove(canary time.Time) proof {
 
 func (s *peerSession) takeProof(from replica.Sender, p proof) {
 	if p.Set && from.Name == from.Claim.Origin {
-		s.link.update(func() { s.link.progress.claim, s.link.progress.complete = from.Claim, time.Now().Add(-p.Age) })
+		s.link.update(func() {
+			s.link.progress.claim = from.Claim
+			s.link.progress.complete = time.Now().Add(-p.Age)
+		})
 	}
 }
 
@@ -84,7 +87,8 @@ func (t *tree) keep(ctx context.Context) {
 		if errors.Is(err, cluster.ErrNotMember) {
 			err = errors.New(t.self + " is in no cluster")
 		}
-		if t.noCluster.Store(&err); err == nil {
+		t.noCluster.Store(&err)
+		if err == nil {
 			t.keeper.Run(ctx, session)
 			session.Close()
 		}
@@ -120,7 +124,8 @@ func (t successionTree) Succeed(from replica.Claim, epoch uint64) error {
 func (t successionTree) Evidence(claim replica.Claim) (e succession.Evidence) {
 	if l, err := t.link(claim.Origin); err == nil {
 		l.update(func() {
-			if e.Heard = l.progress.received; l.progress.claim == claim {
+			e.Heard = l.progress.received
+			if l.progress.claim == claim {
 				e.Complete = l.progress.complete
 			}
 		})

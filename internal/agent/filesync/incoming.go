@@ -33,7 +33,8 @@ func (t *tree) survey(c replica.Claim, why func(server string) string) (in Incom
 		if !everyone && s.Name != c.Origin {
 			continue
 		}
-		if in.Writers++; s.Name == t.self {
+		in.Writers++
+		if s.Name == t.self {
 			continue
 		}
 		if reason := why(s.Name); reason != "" {

@@ -83,12 +83,14 @@ func (l *link) run(ctx context.Context) {
 			return
 		}
 		l.update(func() {
-			if l.connected = false; s.rounds > 0 && l.asked > l.answered {
+			l.connected = false
+			if s.rounds > 0 && l.asked > l.answered {
 				signal(l.redial) // a caller waits for a pass, and a new session may work
 			}
 		})
 		l.report(asked, err)
-		if pause = min(pause, longestPause); s.rounds > 0 {
+		pause = min(pause, longestPause)
+		if s.rounds > 0 {
 			pause = shortestPause
 		}
 		wait(ctx, l.redial, pause)
@@ -115,15 +117,18 @@ func wait(ctx context.Context, c <-chan struct{}, limit time.Duration) {
 func (l *link) report(asked int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.answered, l.err = max(l.answered, asked), err
+	l.answered = max(l.answered, asked)
+	l.err = err
 	if err == nil {
 		if l.alarmed {
 			l.tree.emit("RECOVERED", slog.LevelWarn, "%s is in step again", l.Name)
 		}
-		l.goodAt, l.alarmed = time.Now(), false
+		l.goodAt = time.Now()
+		l.alarmed = false
 		return
 	}
-	l.lastErr, l.lastErrAt = err.Error(), time.Now()
+	l.lastErr = err.Error()
+	l.lastErrAt = time.Now()
 	if !l.alarmed && time.Since(l.goodAt) > alarmAfter {
 		l.alarmed = true
 		l.tree.emit("BEHIND", slog.LevelError, "%s: %v", l.Name, err)
@@ -139,7 +144,10 @@ func (l *link) pass() func() (bool, error) {
 	signal(l.wake)
 	signal(l.redial)
 	return func() (done bool, err error) {
-		l.update(func() { done, err = l.answered >= ticket, l.err })
+		l.update(func() {
+			done = l.answered >= ticket
+			err = l.err
+		})
 		return done, err
 	}
 }

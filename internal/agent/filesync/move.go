@@ -50,7 +50,8 @@ func (t *tree) askOrigin(ctx context.Context, claim replica.Claim, to string) er
 		return fmt.Errorf("can't compare with the origin %s: %w. If it is gone, run this on %s with --force", claim.Origin, err, to)
 	}
 	defer c.Close()
-	if _, err = c.ask(request{Op: opMove, Claim: claim, Server: to}); errors.Is(err, errLost) {
+	_, err = c.ask(request{Op: opMove, Claim: claim, Server: to})
+	if errors.Is(err, errLost) {
 		return fmt.Errorf("%w. drover files status shows whether the origin has moved, once %s is back", err, claim.Origin)
 	}
 	return err
@@ -64,7 +65,8 @@ func (t *tree) handOver(ctx context.Context, to string, meter *progress.Meter) e
 		return err
 	}
 	for range 3 {
-		if err = t.tryHandOver(ctx, l, meter); err == nil {
+		err = t.tryHandOver(ctx, l, meter)
+		if err == nil {
 			return nil
 		} else if !errors.Is(err, replica.ErrBusy) {
 			break

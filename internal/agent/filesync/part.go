@@ -43,7 +43,8 @@ func newPart(h daemon.Host) daemon.Part[Config] {
 func (p *part) Set(c Config) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.wanted = c; p.stopped != nil {
+	p.wanted = c
+	if p.stopped != nil {
 		p.stopped = errors.New("file sync is starting: try again in a moment")
 	}
 	signal(p.news)
@@ -89,7 +90,8 @@ func (p *part) stop(why error) {
 	}
 	p.mu.Lock()
 	trees := p.trees
-	p.trees, p.stopped = nil, why
+	p.trees = nil
+	p.stopped = why
 	p.mu.Unlock()
 	for _, t := range trees {
 		t.stop()
@@ -99,7 +101,9 @@ func (p *part) stop(why error) {
 // apply starts and stops trees to match the latest configuration. Trees whose settings are the same keep running.
 func (p *part) apply(ctx context.Context) (err error) {
 	p.mu.Lock()
-	c, old, last := p.wanted, p.trees, p.config
+	c := p.wanted
+	old := p.trees
+	last := p.config
 	p.mu.Unlock()
 	if c.Name == "" && slices.Equal(c.Servers, last.Servers) {
 		c.Name = last.Name // also while the network is down
@@ -108,9 +112,11 @@ func (p *part) apply(ctx context.Context) (err error) {
 		return err
 	}
 	plans := c.plans()
-	trees, failed := make([]*tree, len(plans)), map[string]bool{}
+	trees := make([]*tree, len(plans))
+	failed := map[string]bool{}
 	for _, t := range old {
-		if i := slices.IndexFunc(plans, func(p plan) bool { return reflect.DeepEqual(p, t.plan) }); i >= 0 && t.broken == nil {
+		i := slices.IndexFunc(plans, func(p plan) bool { return reflect.DeepEqual(p, t.plan) })
+		if i >= 0 && t.broken == nil {
 			trees[i] = t
 		} else {
 			t.stop()
@@ -124,7 +130,9 @@ func (p *part) apply(ctx context.Context) (err error) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.config, p.trees, p.stopped = c, trees, nil
+	p.config = c
+	p.trees = trees
+	p.stopped = nil
 	return nil
 }
 

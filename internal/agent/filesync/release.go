@@ -111,7 +111,8 @@ func surplus(all []int, keep, next, was int) []int {
 // dropAbandoned removes the releases between the current one and the staged one. They were rolled back or never live, so
 // no later rollback must reach them.
 func (t *tree) dropAbandoned(staged int, old []int) (Released, error) {
-	r, current := Released{Release: staged, Servers: []Outcome{}}, t.currentNumber()
+	r := Released{Release: staged, Servers: []Outcome{}}
+	current := t.currentNumber()
 	for _, n := range old {
 		if current > 0 && n > current {
 			if err := t.replica.Drop(releasePath(n)); err != nil {

@@ -37,7 +37,8 @@ func (s *sender) run(ctx context.Context) (err error) {
 		if errors.Is(s.err, errNoKeys) || errors.Is(s.err, remote.ErrDenied) {
 			s.lastErr, s.lastErrAt = "", time.Time{} // setup has run since
 		}
-		s.connected, s.err = true, nil
+		s.connected = true
+		s.err = nil
 	})
 	for pause := shortestPause; ctx.Err() == nil; s.rounds++ {
 		switch err := s.round(ctx); {
@@ -60,12 +61,19 @@ func (s *sender) round(ctx context.Context) error {
 	var full, news bool
 	var canary time.Time
 	s.update(func() {
-		s.ticket, full, canary, news = s.asked, s.asked > s.answered, s.canary, s.canary.After(s.arrived)
-		full, s.resets = full || s.theirs.Resets != s.resets, s.theirs.Resets
+		s.ticket = s.asked
+		full = s.asked > s.answered
+		canary = s.canary
+		news = s.canary.After(s.arrived)
+		full = full || s.theirs.Resets != s.resets
+		s.resets = s.theirs.Resets
 	})
 	claim := s.tree.claim()
-	if full = full || claim != s.claim || time.Since(s.compared) > s.tree.Rescan; full {
-		s.claim, s.backoff, canary = claim, 0, time.Now()
+	full = full || claim != s.claim || time.Since(s.compared) > s.tree.Rescan
+	if full {
+		s.claim = claim
+		s.backoff = 0
+		canary = time.Now()
 		if err := s.compare(); err != nil {
 			return err
 		}
@@ -84,7 +92,10 @@ func (s *sender) round(ctx context.Context) error {
 			return err
 		}
 		if (full || news) && failure == nil {
-			s.update(func() { s.arrived, s.took = canary, time.Since(canary) })
+			s.update(func() {
+				s.arrived = canary
+				s.took = time.Since(canary)
+			})
 		}
 	}
 	s.report(s.ticket, failure)
@@ -112,7 +123,8 @@ func (s *sender) compare() error {
 	}
 	var differ, unknown []string
 	for _, o := range ours {
-		if t := theirs[o.Path]; o.Entry != t.Entry || o.Link != t.Link || s.tree.Merge && o.Version != t.Version || s.tree.Shared && o.Record != t.Record {
+		t := theirs[o.Path]
+		if o.Entry != t.Entry || o.Link != t.Link || s.tree.Merge && o.Version != t.Version || s.tree.Shared && o.Record != t.Record {
 			differ = append(differ, o.Path)
 		}
 		delete(theirs, o.Path)
@@ -138,7 +150,8 @@ func (s *sender) requeue() bool {
 	if len(s.failed) == 0 {
 		s.backoff = 0
 	} else if time.Since(s.retried) >= s.backoff {
-		s.retried, s.backoff = time.Now(), min(2*s.backoff+shortestPause, 6*longestPause)
+		s.retried = time.Now()
+		s.backoff = min(2*s.backoff+shortestPause, 6*longestPause)
 		for name := range s.failed {
 			s.queue[name] = true
 		}
@@ -154,7 +167,8 @@ func (s *sender) take() []string {
 	for _, name := range paths {
 		delete(s.failed, name)
 	}
-	s.queue, s.sending = map[string]bool{}, len(paths)
+	s.queue = map[string]bool{}
+	s.sending = len(paths)
 	s.takes++
 	return paths
 }

@@ -49,7 +49,8 @@ func (p *part) serve(conn net.Conn) {
 	s.link.retry() // the peer is reachable again
 	for err := s.reply(reply{}, nil); err == nil; {
 		var r request
-		if err = s.receive(&r); err == nil {
+		err = s.receive(&r)
+		if err == nil {
 			err = s.reply(s.answer(r))
 		}
 	}
@@ -76,14 +77,16 @@ func (p *part) greet(s *peerSession, server string, hello greeting) (err error) 
 }
 
 func (s *peerSession) reply(r reply, err error) error {
-	if r.Status = s.tree.replica.Status(); err != nil {
+	r.Status = s.tree.replica.Status()
+	if err != nil {
 		r.Error = err.Error()
 	}
 	return s.send(r)
 }
 
 func (s *peerSession) answer(r request) (reply, error) {
-	from, here := replica.Sender{Name: s.link.Name, Claim: r.Claim}, s.tree.replica
+	from := replica.Sender{Name: s.link.Name, Claim: r.Claim}
+	here := s.tree.replica
 	if err := here.Meet(from); err != nil {
 		return reply{}, err
 	}
@@ -112,7 +115,10 @@ func (s *peerSession) answer(r request) (reply, error) {
 		return reply{Opinion: s.tree.opinion(s.tree.claim())}, nil
 	case !s.delivers:
 	case r.Op == opCanary && r.Link != nil:
-		s.link.update(func() { s.link.view, s.link.viewAt = *r.Link, time.Now() })
+		s.link.update(func() {
+			s.link.view = *r.Link
+			s.link.viewAt = time.Now()
+		})
 		if r.Link.Queue == 0 {
 			here.Tidy(from.Name)
 		}
@@ -153,7 +159,8 @@ func (s *peerSession) take(from replica.Sender, offers []replica.Offer) (reply, 
 			return reply{}, err
 		}
 		data := &stream{codec: s.codec}
-		if fetchErr = rsync.Receive(s.tree.ctx, data, d.Folder, d.Basis, d.Sparse); data.cut.Load() {
+		fetchErr = rsync.Receive(s.tree.ctx, data, d.Folder, d.Basis, d.Sparse)
+		if data.cut.Load() {
 			return reply{}, errLost
 		}
 	}

@@ -62,7 +62,8 @@ func TestTermsOfVersion020(t *testing.T) {
 		if got := tree.terms(); got != old {
 			t.Errorf("got %q, want %q", got, old)
 		}
-		if tree.Shared = true; tree.terms() == old {
+		tree.Shared = true
+		if tree.terms() == old {
 			t.Errorf("a shared tree has the terms %q too", old)
 		}
 	}

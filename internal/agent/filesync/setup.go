@@ -44,10 +44,12 @@ func (s Setup) Run(ctx context.Context, status Status) []SetUp {
 	}
 	var cards []Card
 	for i, server := range status.Servers {
-		if run(i, "key", nil, &all[i].Card); all[i].Error == "" && all[i].Server != server.Name {
+		run(i, "key", nil, &all[i].Card)
+		if all[i].Error == "" && all[i].Server != server.Name {
 			all[i].Error = fmt.Sprintf("the agent at %s calls itself %q: compare the two drover.conf", server.Address, all[i].Server)
 		}
-		if all[i].Server = server.Name; all[i].Error == "" {
+		all[i].Server = server.Name
+		if all[i].Error == "" {
 			cards = append(cards, all[i].Card)
 		}
 	}
@@ -71,7 +73,8 @@ func (s Setup) remotely(ctx context.Context, server Server, command string, body
 	a := server.Address
 	cmd := exec.CommandContext(ctx, "sh", "-c", s.SSH+` "$@"`, "sh", "-o", "ConnectTimeout=10", "-l", a.User, "-p", strconv.Itoa(int(a.Port)),
 		a.Host, s.Drover+" files "+command+" --json")
-	cmd.Stdin, cmd.Stderr = &stdin, &stderr
+	cmd.Stdin = &stdin
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
 		return fmt.Errorf("run drover files %s over ssh: %w: %s", command, err, strings.Join(strings.Fields(stderr.String()), " "))

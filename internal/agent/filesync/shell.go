@@ -102,7 +102,8 @@ func ReadCards(r io.Reader) (cards []Card, _ error) {
 		if err := in.Decode(&card); err != nil {
 			return nil, input.Explain(err, string(text[at[0]:]))
 		}
-		cards, text = append(cards, card), text[at[0]+int(in.InputOffset()):]
+		cards = append(cards, card)
+		text = text[at[0]+int(in.InputOffset()):]
 	}
 	if cards == nil {
 		return nil, errors.New("no keys")

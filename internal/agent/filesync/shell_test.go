@@ -37,13 +37,15 @@ func TestRepliesAfterShellOutput(t *testing.T) {
 		if len(c.stdout) < 10000 {
 			session = iotest.OneByteReader(session)
 		}
-		in, got := newCodec(newReplyReader(session), nil), ""
+		in := newCodec(newReplyReader(session), nil)
+		got := ""
 		var r reply
 		err := in.receive(&r)
 		for ; err == nil; err = in.receive(&r) {
 			got += r.Error + "; "
 		}
-		if got += err.Error(); !strings.HasPrefix(got, c.want) {
+		got += err.Error()
+		if !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}

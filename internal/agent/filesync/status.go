@@ -48,7 +48,8 @@ func (t *tree) status() TreeStatus {
 		s.Problem = t.broken.Error()
 		return s
 	}
-	s.ReplicaStatus, s.Release = t.replica.Status(), disk.Text(t.currentRelease())
+	s.ReplicaStatus = t.replica.Status()
+	s.Release = disk.Text(t.currentRelease())
 	if _, err := findServer(t.servers, s.Origin); err != nil {
 		s.Problem = "the origin " + s.Origin + " is no longer in drover.conf: run drover files move-origin --force on the new one"
 	}
@@ -100,9 +101,11 @@ func (l *link) ownStatus() ServerStatus {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s := l.view
-	s.Name, s.Copy = l.tree.self, replica.Status{}
+	s.Name = l.tree.self
+	s.Copy = replica.Status{}
 	if late := time.Since(l.viewAt) - replica.CanaryEvery; late > overdue || s.State == "" {
-		s.State, s.Behind = Syncing, s.Behind+max(0, late.Seconds())
+		s.State = Syncing
+		s.Behind = s.Behind + max(0, late.Seconds())
 	}
 	if s.State == Synced && l.tree.replica.Status().Drift > 0 { // the origin learns of the drift with the next canary
 		s.State = Changed
@@ -110,9 +113,13 @@ func (l *link) ownStatus() ServerStatus {
 	switch {
 	case l.err == nil:
 	case l.connected:
-		s.State, s.LastError, s.LastErrorAt = Failing, l.lastErr, l.lastErrAt
+		s.State = Failing
+		s.LastError = l.lastErr
+		s.LastErrorAt = l.lastErrAt
 	default:
-		s.State, s.LastError, s.LastErrorAt = Away, "can't reach the origin "+l.Name+": "+l.lastErr, l.lastErrAt
+		s.State = Away
+		s.LastError = "can't reach the origin " + l.Name + ": " + l.lastErr
+		s.LastErrorAt = l.lastErrAt
 	}
 	return s
 }

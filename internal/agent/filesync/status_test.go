@@ -19,7 +19,10 @@ func TestSyncedOnlyIfCompared(t *testing.T) {
 	defer site.stop()
 	state := func(theirs replica.Status) State {
 		l := newLink(site, Server{Name: "b"})
-		l.connected, l.took, l.theirs, l.arrived = true, time.Millisecond, theirs, time.Now().Add(time.Hour)
+		l.connected = true
+		l.took = time.Millisecond
+		l.theirs = theirs
+		l.arrived = time.Now().Add(time.Hour)
 		return l.status().State
 	}
 	for want, theirs := range map[State]replica.Status{Synced: {}, Unchecked: {Unchecked: "can't read a"}, Syncing: {Writing: true}, Changed: {Drift: 1}} {

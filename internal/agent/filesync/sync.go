@@ -121,10 +121,12 @@ func (t *tree) heal(ctx context.Context, _ Order, meter *progress.Meter) (any, e
 		return nil, err
 	}
 	meter.Begin("healing", int64(total), "files")
-	left, moved := total, time.Now()
+	left := total
+	moved := time.Now()
 	err = t.poll(ctx, func() bool {
 		if now := t.replica.Status().Drift; now < left {
-			left, moved = now, time.Now()
+			left = now
+			moved = time.Now()
 		}
 		meter.Set(int64(total-left), int64(total))
 		return left == 0 || time.Since(moved) > healTimeout

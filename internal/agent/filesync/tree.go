@@ -52,9 +52,12 @@ func startTree(ctx context.Context, host daemon.Host, dialer *remote.Dialer, p p
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	t := &tree{plan: p, host: host, dialer: dialer, ctx: ctx, stop: func() { cancel(); running.Wait() }}
-	rules, folder := p.Rules, filepath.Join(host.State, "trees", p.Name)
-	if folder, t.broken = filepath.Abs(folder); t.broken == nil {
-		if rules.Work = folder; p.Work != "" {
+	rules := p.Rules
+	folder := filepath.Join(host.State, "trees", p.Name)
+	folder, t.broken = filepath.Abs(folder)
+	if t.broken == nil {
+		rules.Work = folder
+		if p.Work != "" {
 			rules.Work = filepath.Join(p.Work, "drover-"+p.Name)
 		}
 		t.replica, t.broken = replica.Open(ctx, rules, p.self, folder, replica.Hooks{Changed: t.changed, Canary: t.canary, Emit: host.Emit})

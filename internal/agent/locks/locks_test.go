@@ -19,7 +19,8 @@ func TestSocketIsForOneGroup(t *testing.T) {
 	l, err := listen(s)
 	must.NoError(t, err)
 	info, err := os.Stat(s.socket)
-	if l.Close(); err != nil || info.Mode().Perm() != 0o660 || info.Sys().(*syscall.Stat_t).Gid != 4711 {
+	l.Close()
+	if err != nil || info.Mode().Perm() != 0o660 || info.Sys().(*syscall.Stat_t).Gid != 4711 {
 		t.Errorf("got %+v, %v", info, err)
 	}
 	must.NoError(t, os.WriteFile(s.socket, []byte("data"), 0o600))
@@ -31,7 +32,8 @@ func TestSocketIsForOneGroup(t *testing.T) {
 func TestSocketPathMustFit(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "drover.conf")
 	must.NoError(t, os.WriteFile(file, []byte("locks {\ngroup 0\nsocket /"+strings.Repeat("x", maxSocketPath)+"\n}\n"), 0o600))
-	if _, err := daemon.Settings[settings](Kind(), file, syntax.Options{}); err == nil || !strings.Contains(err.Error(), "107 bytes") {
+	_, err := daemon.Settings[settings](Kind(), file, syntax.Options{})
+	if err == nil || !strings.Contains(err.Error(), "107 bytes") {
 		t.Errorf("got %v, want the limit", err)
 	}
 }

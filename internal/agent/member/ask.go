@@ -74,7 +74,8 @@ func askDirector(ctx context.Context, s *cluster.Session, path string, in, out a
 		if d.ID == s.Self().ID {
 			continue
 		}
-		if err = ask(ctx, s, d, path, in, out); err == nil {
+		err = ask(ctx, s, d, path, in, out)
+		if err == nil {
 			break
 		}
 	}

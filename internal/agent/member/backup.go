@@ -54,7 +54,8 @@ func Backups(folder string) []Backup {
 	for _, e := range slices.Backward(entries) {
 		name, isSnapshot := strings.CutSuffix(e.Name(), ".db")
 		stamp, occasion, _ := strings.Cut(name, "-")
-		if at, err := time.Parse(backupLayout, stamp); isSnapshot && err == nil && kept[Occasion(occasion)] > 0 {
+		at, err := time.Parse(backupLayout, stamp)
+		if isSnapshot && err == nil && kept[Occasion(occasion)] > 0 {
 			backups = append(backups, Backup{filepath.Join(folder, backupFolder, e.Name()), at, Occasion(occasion)})
 		}
 	}
@@ -97,7 +98,8 @@ type bounded struct {
 }
 
 func (b *bounded) Write(data []byte) (int, error) {
-	if b.left -= len(data); b.left < 0 {
+	b.left -= len(data)
+	if b.left < 0 {
 		return 0, errors.New("the snapshot is larger than etcd's quota")
 	}
 	return b.w.Write(data)

@@ -99,14 +99,19 @@ func (n Newcomer) Found(roles []cluster.Role) (undo func() error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if data := cluster.EtcdFolder(n.Folder, 0); len(n.Settings.Endpoints) > 0 {
+	data := cluster.EtcdFolder(n.Folder, 0)
+	if len(n.Settings.Endpoints) > 0 {
 		err = files.store(n.Folder)
-	} else if err = os.MkdirAll(data, 0o700); err == nil {
-		err = os.WriteFile(filepath.Join(data, seedFile), nil, 0o600)
+	} else {
+		err = os.MkdirAll(data, 0o700)
+		if err == nil {
+			err = os.WriteFile(filepath.Join(data, seedFile), nil, 0o600)
+		}
 	}
 	if err == nil {
 		err = cluster.Init(n.Folder, cluster.Machine{Name: n.Name, Address: n.address(), Roles: roles}, func(r *cluster.Roster) {
-			r.Endpoints, r.Voters = n.Settings.Endpoints, n.Settings.Voters
+			r.Endpoints = n.Settings.Endpoints
+			r.Voters = n.Settings.Voters
 		})
 	}
 	if err != nil {
@@ -134,7 +139,8 @@ func (n Newcomer) Join(ctx context.Context, director string, token cluster.Token
 	if files.Authority == nil || w.Etcd.Authority == nil {
 		files = w.Etcd
 	}
-	if err = files.store(n.Folder); err == nil {
+	err = files.store(n.Folder)
+	if err == nil {
 		err = candidate.Save(n.Folder, token, w.Welcome)
 	}
 	if err != nil {

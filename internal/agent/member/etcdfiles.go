@@ -37,7 +37,8 @@ func (s *Settings) etcdFiles() (f etcdFiles, err error) {
 	}
 	certificate, errCertificate := os.ReadFile(s.CertFile)
 	key, errKey := os.ReadFile(s.KeyFile)
-	if err = errors.Join(errCertificate, errKey); err == nil {
+	err = errors.Join(errCertificate, errKey)
+	if err == nil {
 		_, err = tls.X509KeyPair(certificate, key)
 	}
 	if err != nil {
@@ -54,7 +55,8 @@ func (f *etcdFiles) byName() map[string]*[]byte {
 // storedEtcdFiles reads the copies in the cluster's folder.
 func storedEtcdFiles(folder string) (f etcdFiles, err error) {
 	for name, data := range f.byName() {
-		if *data, err = os.ReadFile(filepath.Join(folder, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		*data, err = os.ReadFile(filepath.Join(folder, name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return etcdFiles{}, err
 		}
 	}

@@ -39,7 +39,8 @@ func Export(ctx context.Context, s *cluster.Session, file, password string) erro
 			_, err = entry.Write(director)
 		}
 		if err == nil && len(s.Roster().Endpoints) == 0 {
-			if entry, err = archive.Create(exportedState); err == nil {
+			entry, err = archive.Create(exportedState)
+			if err == nil {
 				err = s.Etcd().Snapshot(ctx, &bounded{entry, maxSnapshot})
 			}
 		}
@@ -123,7 +124,8 @@ func (n Newcomer) Import(file, password string) (undo func() error, err error) {
 	if undo, err = makeFolder(n.Folder); err != nil {
 		return nil, err
 	}
-	if err = files.store(n.Folder); err == nil {
+	err = files.store(n.Folder)
+	if err == nil {
 		err = cluster.Import(n.Folder, director, password)
 	}
 	if err == nil {

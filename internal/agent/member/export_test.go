@@ -38,7 +38,8 @@ func TestOpensExportOfVersion1(t *testing.T) {
 	snapshot, err := Unpack(sampleExport, folder)
 	must.NoError(t, err)
 	o := voter.Options{Name: s.Self().ID, Folder: t.TempDir(), Address: netip.MustParseAddrPort("192.0.2.1:7421")}
-	if must.NoError(t, voter.Restore(snapshot, o)); !voter.HasData(o.Folder) {
+	must.NoError(t, voter.Restore(snapshot, o))
+	if !voter.HasData(o.Folder) {
 		t.Error("the snapshot has left no data")
 	}
 }
@@ -64,7 +65,8 @@ func TestExportFiles(t *testing.T) {
 		{CheckBackup, "cut.zip", "cut short"},
 		{CheckBackup, ".", "not a file"},
 	} {
-		if err := row.check(row.file); (err == nil) != (row.want == "") || (err != nil && !strings.Contains(err.Error(), row.want)) {
+		err := row.check(row.file)
+		if (err == nil) != (row.want == "") || (err != nil && !strings.Contains(err.Error(), row.want)) {
 			t.Errorf("%s: got %v, want %q", row.file, err, row.want)
 		}
 	}

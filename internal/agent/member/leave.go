@@ -38,7 +38,8 @@ type LeaveResult struct {
 
 // CheckLeave returns an error if the cluster can't go on without this machine.
 func CheckLeave(s *cluster.Session) error {
-	if r := s.Roster(); len(r.Machines) > 1 && s.Self().Has(cluster.Director) && len(r.With(cluster.Director)) == 1 {
+	r := s.Roster()
+	if len(r.Machines) > 1 && s.Self().Has(cluster.Director) && len(r.With(cluster.Director)) == 1 {
 		return errors.New("this is the last director: join another one, or have the other machines leave first")
 	}
 	return nil
@@ -49,7 +50,8 @@ func (m *member) leaveCluster(ctx context.Context, request LeaveRequest) (result
 		m.say(func(p *census.Presence) { p.Leaving = true })
 		defer m.say(func(p *census.Presence) { p.Leaving = false })
 		for _, step := range []func(context.Context) error{m.giveUpSeat, m.handOverParts, m.signOff} {
-			if err = step(ctx); err != nil && (!request.Force || ctx.Err() != nil) {
+			err = step(ctx)
+			if err != nil && (!request.Force || ctx.Err() != nil) {
 				return result, err
 			} else if err != nil {
 				result.Skipped = append(result.Skipped, err.Error())

@@ -64,7 +64,8 @@ func newMember(p *part, s *cluster.Session) *member {
 	m.leave = sync.OnceFunc(func() { close(m.left) })
 	m.presence.Failures = map[string]string{}
 	starting := census.NotJoined()
-	starting.Joined, starting.Self = true, s.Self().ID
+	starting.Joined = true
+	starting.Self = s.Self().ID
 	m.newest.Store(&starting)
 	return m
 }
@@ -123,7 +124,8 @@ func (m *member) run(ctx context.Context) error {
 // whileAtHome returns when the machine has moved away from home, or has lacked that address three times in a row.
 func (m *member) whileAtHome(ctx context.Context, home netip.AddrPort) {
 	for misses := 0; misses < 3 && m.session.Self().Address == home && sleep.ToTick(ctx, regularly) == nil; {
-		if misses++; !errors.Is(m.session.CheckAddress(), cluster.ErrElsewhere) {
+		misses++
+		if !errors.Is(m.session.CheckAddress(), cluster.ErrElsewhere) {
 			misses = 0
 		}
 	}
@@ -134,7 +136,8 @@ func (m *member) whileAtHome(ctx context.Context, home netip.AddrPort) {
 func (m *member) repeat(ctx context.Context, task string, pause time.Duration, round func(context.Context) error) {
 	var since time.Time
 	for {
-		err, next := round(ctx), pause
+		err := round(ctx)
+		next := pause
 		switch {
 		case ctx.Err() != nil:
 			return
@@ -163,7 +166,8 @@ func (m *member) setFailure(task string, err error) {
 	if len(m.presence.Failures) == 0 {
 		m.failing = time.Now()
 	}
-	if delete(m.presence.Failures, task); err != nil {
+	delete(m.presence.Failures, task)
+	if err != nil {
 		m.presence.Failures[task] = err.Error()[:min(len(err.Error()), maxReason)]
 	}
 	m.mu.Unlock()

@@ -26,7 +26,9 @@ import (
 func oldPair(t *testing.T, days int) (director, server *member) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	must.NoError(t, err)
-	address, folders, then := netip.MustParseAddrPort(l.Addr().String()), [2]string{t.TempDir(), t.TempDir()}, time.Now().AddDate(0, 0, -days)
+	address := netip.MustParseAddrPort(l.Addr().String())
+	folders := [2]string{t.TempDir(), t.TempDir()}
+	then := time.Now().AddDate(0, 0, -days)
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(then))
 		must.NoError(t, cluster.Init(folders[0], cluster.Machine{Name: "lvs1", Address: address, Roles: []cluster.Role{cluster.Director}}, nil))
@@ -83,18 +85,21 @@ func TestRemovedMachineGetsOnlyTheRoster(t *testing.T) {
 	_, err := director.session.ChangeRosterOffline(func(r *cluster.Roster) error { r.Remove(server.session.Self().ID); return nil })
 	must.NoError(t, err)
 	for _, path := range []string{"/v1/renew", "/v1/etcd-files", "/v1/leave"} {
-		if err := askDirector(t.Context(), server.session, path, control.None{}, new(any)); err == nil || !strings.Contains(err.Error(), "removed") {
+		err := askDirector(t.Context(), server.session, path, control.None{}, new(any))
+		if err == nil || !strings.Contains(err.Error(), "removed") {
 			t.Errorf("%s: got %v, want a refusal", path, err)
 		}
 	}
 	must.NoError(t, server.followRoster(t.Context()))
-	if server.session.Roster(); !errors.Is(server.session.Err(), cluster.ErrRemoved) {
+	server.session.Roster()
+	if !errors.Is(server.session.Err(), cluster.ErrRemoved) {
 		t.Errorf("the session has the error %v, want %v", server.session.Err(), cluster.ErrRemoved)
 	}
 }
 
 func TestBackupsAreThinned(t *testing.T) {
-	folder, begin := t.TempDir(), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	folder := t.TempDir()
+	begin := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	save := func(o Occasion, at time.Time, failure error) error {
 		_, err := keepBackup(folder, o, at, func(io.Writer) error { return failure })
 		return err
@@ -150,7 +155,8 @@ func TestFailedHandOverStopsTheLeave(t *testing.T) {
 
 func TestLoopbackCannotJoin(t *testing.T) {
 	n := Newcomer{Folder: t.TempDir(), Address: netip.IPv6Loopback()} // it has no name, so it never gets as far as dialing
-	if _, err := n.Join(t.Context(), "192.0.2.1:7420", cluster.Token{}, ""); err == nil || !strings.Contains(err.Error(), "no other machine can reach") {
+	_, err := n.Join(t.Context(), "192.0.2.1:7420", cluster.Token{}, "")
+	if err == nil || !strings.Contains(err.Error(), "no other machine can reach") {
 		t.Errorf("got %v, want a refusal of the address", err)
 	}
 }

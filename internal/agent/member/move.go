@@ -34,7 +34,8 @@ func (p *part) move(ctx context.Context, request MoveRequest) (netip.Addr, error
 		return netip.Addr{}, control.Conflict("%v", err)
 	}
 	defer s.Close()
-	m, old := newMember(p, s), s.Self().Address.Addr()
+	m := newMember(p, s)
+	old := s.Self().Address.Addr()
 	if request.Director.IsValid() {
 		err = retry(ctx, func() error { return m.findDirector(ctx, request.Director) }) // it may have moved a moment ago
 	}
@@ -59,7 +60,8 @@ func (m *member) findDirector(ctx context.Context, at netip.Addr) (err error) {
 	for _, d := range m.session.Roster().With(cluster.Director) {
 		var roster []byte
 		d.Address = netip.AddrPortFrom(at, d.Address.Port())
-		if err = ask(ctx, m.session, d, "/v1/roster", []byte{}, &roster); err == nil {
+		err = ask(ctx, m.session, d, "/v1/roster", []byte{}, &roster)
+		if err == nil {
 			return m.session.AcceptRoster(roster)
 		}
 	}
@@ -68,7 +70,8 @@ func (m *member) findDirector(ctx context.Context, at netip.Addr) (err error) {
 
 func (m *member) moveSelf(ctx context.Context, request MoveRequest) error {
 	_ = m.fetchRosters(ctx, m.session.Roster().Machines) // it has heard nothing since it lost its address
-	self, roster := m.session.Self(), m.session.Roster()
+	self := m.session.Self()
+	roster := m.session.Roster()
 	to, err := chooseAddress(request.Address.Unmap(), self, roster)
 	if err != nil {
 		return err
@@ -146,7 +149,8 @@ func readdress(r *cluster.Roster, id string, to netip.Addr) error {
 	for i, other := range r.Machines {
 		switch {
 		case other.ID == id:
-			r.Machines[i].Address, r.Machines[i].Voter = netip.AddrPortFrom(to, other.Address.Port()), false
+			r.Machines[i].Address = netip.AddrPortFrom(to, other.Address.Port())
+			r.Machines[i].Voter = false
 		case other.Address.Addr() == to:
 			return fmt.Errorf("%s has the address %v: move that machine first, if need be by way of a spare address", other.Name, to)
 		}
@@ -169,9 +173,11 @@ func (m *member) letMove(ctx context.Context, cs tls.ConnectionState, to netip.A
 
 // callAbsent tells the machines that are away where this director is. They may know only its old address, and no voter.
 func (m *member) callAbsent(ctx context.Context) error {
-	self, report := m.session.Self(), m.newest.Load()
+	self := m.session.Self()
+	report := m.newest.Load()
 	for _, row := range report.Members {
-		if other, ok := m.session.Roster().Find(row.ID); ok && !row.Present && report.Quorum && self.Has(cluster.Director) {
+		other, ok := m.session.Roster().Find(row.ID)
+		if ok && !row.Present && report.Quorum && self.Has(cluster.Director) {
 			call, cancel := context.WithTimeout(ctx, rosterTimeout+time.Second)
 			_ = ask(call, m.session, other, "/v1/moved", self.Address, &control.None{}) // the census reports it
 			cancel()

@@ -12,7 +12,9 @@ import (
 
 func TestMoveIsChecked(t *testing.T) {
 	director, server := oldPair(t, 1)
-	lvs, id, to := director.session.Self(), server.session.Self().ID, netip.MustParseAddr("192.0.2.9")
+	lvs := director.session.Self()
+	id := server.session.Self().ID
+	to := netip.MustParseAddr("192.0.2.9")
 	r := director.session.Roster()
 	for want, err := range map[string]error{
 		"the request came from 127.0.0.1": askDirector(t.Context(), server.session, "/v1/move", to, new([]byte)),
@@ -24,7 +26,8 @@ func TestMoveIsChecked(t *testing.T) {
 		}
 	}
 	must.NoError(t, readdress(&r, lvs.ID, to))
-	if m := r.Machines[0]; m.Address != netip.AddrPortFrom(to, lvs.Address.Port()) || m.Voter || !m.Has(cluster.Director) {
+	m := r.Machines[0]
+	if m.Address != netip.AddrPortFrom(to, lvs.Address.Port()) || m.Voter || !m.Has(cluster.Director) {
 		t.Errorf("after the move: %+v", m)
 	}
 }

@@ -17,11 +17,13 @@ func limitPerAddress(limit int) func(net.Conn, http.ConnState) {
 		defer mu.Unlock()
 		switch state {
 		case http.StateNew:
-			if open[host]++; open[host] > limit {
+			open[host]++
+			if open[host] > limit {
 				c.Close()
 			}
 		case http.StateClosed:
-			if open[host]--; open[host] == 0 {
+			open[host]--
+			if open[host] == 0 {
 				delete(open, host)
 			}
 		}

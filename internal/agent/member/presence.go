@@ -58,7 +58,9 @@ func (m *member) ownPresence() census.Presence {
 	p := m.presence
 	p.Failures = maps.Clone(p.Failures)
 	m.mu.Unlock()
-	p.Lease, p.Version, p.Certificate = m.lease.ID(), m.version, m.session.Certificate().NotAfter
+	p.Lease = m.lease.ID()
+	p.Version = m.version
+	p.Certificate = m.session.Certificate().NotAfter
 	if backups := Backups(m.folder); len(backups) > 0 {
 		p.Backup = backups[0].At
 	}

@@ -30,7 +30,8 @@ func TestAnnounceAsksOnlyAfterAChange(t *testing.T) {
 		s, err := cluster.OpenOn(c.Director().Folder(), counter)
 		must.NoError(t, err)
 		defer s.Close()
-		m, key := newMember(&part{folder: s.Folder()}, s), census.Prefix+s.Self().ID
+		m := newMember(&part{folder: s.Folder()}, s)
+		key := census.Prefix + s.Self().ID
 		for i, wantGets := range []int{1, 0, 1, 0} {
 			if i == 2 {
 				_, err = counter.Commit(t.Context(), store.Txn{Delete: []string{key}})
@@ -38,7 +39,8 @@ func TestAnnounceAsksOnlyAfterAChange(t *testing.T) {
 			}
 			synctest.Wait()
 			counter.gets = 0
-			if must.NoError(t, m.announce(t.Context())); counter.gets != wantGets {
+			must.NoError(t, m.announce(t.Context()))
+			if counter.gets != wantGets {
 				t.Errorf("round %d: %d reads, want %d", i, counter.gets, wantGets)
 			}
 		}

@@ -81,7 +81,8 @@ type rebuilding struct {
 func (m *member) rebuild(ctx context.Context, how rebuilding) error {
 	m.seat.mu.Lock()
 	defer m.seat.mu.Unlock()
-	generation, snapshot := m.session.Roster().Generation, how.snapshot
+	generation := m.session.Roster().Generation
+	snapshot := how.snapshot
 	if snapshot == "" {
 		m.seat.stop() // after an error, vote starts it again
 		snapshot = filepath.Join(m.folder, "recovery.db")
@@ -96,9 +97,11 @@ func (m *member) rebuild(ctx context.Context, how rebuilding) error {
 		return fmt.Errorf("%w; drover cluster backup --list shows the backups", err)
 	}
 	change := func(r *cluster.Roster) error {
-		r.Generation, r.Paused = generation+1, r.Paused || how.pause
+		r.Generation = generation + 1
+		r.Paused = r.Paused || how.pause
 		for i := range r.Machines {
-			if r.Machines[i].Voter = r.Machines[i].ID == o.Name; r.Machines[i].Voter {
+			r.Machines[i].Voter = r.Machines[i].ID == o.Name
+			if r.Machines[i].Voter {
 				r.Machines[i].Address = how.self.Address
 			}
 		}
@@ -127,7 +130,8 @@ func snapshotOf(data, file string) error {
 		return err
 	}
 	hash := sha256.New()
-	if _, err = io.Copy(io.MultiWriter(to, hash), from); err == nil {
+	_, err = io.Copy(io.MultiWriter(to, hash), from)
+	if err == nil {
 		_, err = to.Write(hash.Sum(nil))
 	}
 	return errors.Join(err, to.Close())

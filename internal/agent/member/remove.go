@@ -108,7 +108,8 @@ func confirms(ctx context.Context, s *cluster.Session, m cluster.Machine, id str
 			break
 		}
 		var r cluster.Roster
-		if v, err := signed.Parse(raw); err == nil && json.Unmarshal(v.Payload, &r) == nil && slices.Contains(r.Revoked, id) {
+		v, err := signed.Parse(raw)
+		if err == nil && json.Unmarshal(v.Payload, &r) == nil && slices.Contains(r.Revoked, id) {
 			return true
 		}
 	}

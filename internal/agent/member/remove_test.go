@@ -43,12 +43,14 @@ func serving(t *testing.T, c *clustertest.Cluster, name string, role cluster.Rol
 }
 
 func TestTokenEvictsNoRunningMachine(t *testing.T) {
-	c, ctx := clustertest.New(t), t.Context()
+	c := clustertest.New(t)
+	ctx := t.Context()
 	director, _ := serving(t, c, "lvs1", cluster.Director)
 	old, stop := serving(t, c, "rs1", cluster.Server)
 	token, err := director.session.Invite(ctx, []cluster.Role{cluster.Server}, time.Hour)
 	must.NoError(t, err)
-	candidate, id := cluster.NewCandidate(), old.session.Self().ID
+	candidate := cluster.NewCandidate()
+	id := old.session.Self().ID
 	join := func(token cluster.Token, want string, final bool) {
 		t.Helper()
 		_, err := director.admitCandidate(ctx, tls.ConnectionState{}, candidate.Request(token, "rs1", netip.MustParseAddrPort("192.0.2.9:7420"), id))
@@ -90,14 +92,17 @@ func TestRevocationSpreadsWithoutEtcd(t *testing.T) {
 func TestOnlyForceRemovesWithoutEtcd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d, rs1, rs2 := c.Director(), c.Add("rs1", cluster.Server).Self(), c.Add("rs2", cluster.Server).Self()
+		d := c.Director()
+		rs1 := c.Add("rs1", cluster.Server).Self()
+		rs2 := c.Add("rs2", cluster.Server).Self()
 		c.Change(func(r *cluster.Roster) { r.Endpoints = []string{"192.0.2.9:2379"} }) // the store in memory has no voters
 		must.NoError(t, Remove(t.Context(), d, rs1))
 		c.Server.Down(true)
 		if err := Remove(t.Context(), d, rs2); err == nil || len(d.Roster().Revoked) != 1 {
 			t.Errorf("got %v, and the revocations %v", err, d.Roster().Revoked)
 		}
-		if skipped, err := ForceRemove(t.Context(), d, rs2); skipped == nil || err != nil || len(d.Roster().Revoked) != 2 {
+		skipped, err := ForceRemove(t.Context(), d, rs2)
+		if skipped == nil || err != nil || len(d.Roster().Revoked) != 2 {
 			t.Errorf("with force: got %v, %v, and the revocations %v", skipped, err, d.Roster().Revoked)
 		}
 	})
@@ -109,7 +114,9 @@ func TestOnlyVotersArePeers(t *testing.T) {
 	for m, want := range map[*member]bool{director: true, server: false} {
 		cs := tls.ConnectionState{PeerCertificates: []*x509.Certificate{m.session.Certificate()}}
 		must.NoError(t, o.Admit(cs, false))
-		if peer, call := o.Admit(cs, true), o.Authorize(t.Context(), cs, nil, &pb.MemberAddRequest{}); (peer == nil) != want || (call == nil) != want {
+		peer := o.Admit(cs, true)
+		call := o.Authorize(t.Context(), cs, nil, &pb.MemberAddRequest{})
+		if (peer == nil) != want || (call == nil) != want {
 			t.Errorf("%s: got %v as a peer, and %v for adding one", m.session.Self().Name, peer, call)
 		}
 	}
@@ -128,14 +135,16 @@ func TestOneAddressCannotFillThePort(t *testing.T) {
 	hook := limitPerAddress(2)
 	accepts := func(host byte) bool {
 		c := &fakeConn{host: host}
-		if hook(c, http.StateNew); c.closed {
+		hook(c, http.StateNew)
+		if c.closed {
 			hook(c, http.StateClosed)
 		}
 		return !c.closed
 	}
 	got := []bool{accepts(1), accepts(1), accepts(1), accepts(2)}
 	hook(&fakeConn{host: 1}, http.StateClosed)
-	if got = append(got, accepts(1), accepts(1)); !slices.Equal(got, []bool{true, true, false, true, true, false}) {
+	got = append(got, accepts(1), accepts(1))
+	if !slices.Equal(got, []bool{true, true, false, true, true, false}) {
 		t.Errorf("accepted: %v", got)
 	}
 }

@@ -99,7 +99,8 @@ func (r *Rotator) Rotate(ctx context.Context, name string) error {
 			}
 			r.Reached(name, c.Step)
 		}
-		if c, err = r.advance(ctx, name, c.Rotation); err == nil && c.Step == cluster.Idle && !c.Exposed(r.session.Roster()) {
+		c, err = r.advance(ctx, name, c.Rotation)
+		if err == nil && c.Step == cluster.Idle && !c.Exposed(r.session.Roster()) {
 			return nil
 		}
 	}

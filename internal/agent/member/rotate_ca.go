@@ -44,7 +44,8 @@ func (m *member) authorityStep(ctx context.Context, _ string, request stepReques
 func (m *member) saveAuthorities() ([]string, error) {
 	m.writing.Lock()
 	defer m.writing.Unlock()
-	list, path := m.session.AuthoritiesPEM(), cluster.AuthorityFile(m.folder)
+	list := m.session.AuthoritiesPEM()
+	path := cluster.AuthorityFile(m.folder)
 	text := strings.Join(list, "")
 	slices.Sort(list)
 	if old, err := os.ReadFile(path); err == nil && string(old) == text {
@@ -93,7 +94,8 @@ func (m *member) catchUp(ctx context.Context) {
 	_ = m.fetchRosters(ctx, votersOf(m.session.Roster())) // followRoster reports a bad one
 	for _, other := range votersOf(m.session.Roster()) {
 		var sealed []byte
-		if _, err := m.session.Issue(other.ID); errors.Is(err, cluster.ErrNoAuthority) && ask(ctx, m.session, other, "/v1/authority", control.None{}, &sealed) == nil {
+		_, err := m.session.Issue(other.ID)
+		if errors.Is(err, cluster.ErrNoAuthority) && ask(ctx, m.session, other, "/v1/authority", control.None{}, &sealed) == nil {
 			_ = m.session.AcceptAuthority(sealed) // renew reports a key that is still missing
 		}
 	}

@@ -103,7 +103,10 @@ func (r *trial) failOnC(err error) {
 }
 
 func (r *trial) allVote() {
-	r.cluster.Change(func(r *cluster.Roster) { r.Machines[1].Voter, r.Machines[2].Voter = true, true })
+	r.cluster.Change(func(r *cluster.Roster) {
+		r.Machines[1].Voter = true
+		r.Machines[2].Voter = true
+	})
 }
 
 func TestRotationResumesAtEachStep(t *testing.T) {
@@ -124,14 +127,16 @@ func TestRotationResumesAtEachStep(t *testing.T) {
 					tries++
 					return io.EOF
 				}
-				if err := r.Rotate(t.Context(), name); !errors.Is(err, io.EOF) || (tries == 1) != (at == verifying) {
+				err := r.Rotate(t.Context(), name)
+				if !errors.Is(err, io.EOF) || (tries == 1) != (at == verifying) {
 					t.Fatalf("%s, step %d: %v after %d tries", name, step, err, tries)
 				}
 			}
 			r.failOnC(nil)
 			must.NoError(t, r.Rotate(t.Context(), name))
 			wantText(t, r.steps, "[accept use retire]")
-			if c := r.members["c"]; strings.Contains(value("c"), old) || value("c") != value("a") || c.session.RenewalDue() {
+			c := r.members["c"]
+			if strings.Contains(value("c"), old) || value("c") != value("a") || c.session.RenewalDue() {
 				t.Errorf("c has not replaced %s", name)
 			}
 			wantText(t, r.send(t.Context(), r.session.Self(), stepRequest{Pass: applying, Names: []string{name}}), "another command")
@@ -155,7 +160,8 @@ func TestRotationRefuses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newTrial(t, cluster.Server)
 		r.allVote()
-		a, b := r.members["a"].keys+"/sync.key", r.members["b"].keys+"/sync.key"
+		a := r.members["a"].keys + "/sync.key"
+		b := r.members["b"].keys + "/sync.key"
 		uses := func(file string, peers int) *status.Snapshot {
 			return &status.Snapshot{KeyFiles: []string{file}, Sync: &status.SyncStatus{Peers: make([]status.SyncPeer, peers)}}
 		}
@@ -177,11 +183,13 @@ func TestRotationRefuses(t *testing.T) {
 			{secrets.SyncKey, "", nil, uses(a, 2), "--force"},
 			{secrets.SyncKey, "", nil, uses(a, 1), "<nil>"},
 		} {
-			r.Without, r.director = strings.Fields(row.without), row.director
+			r.Without = strings.Fields(row.without)
+			r.director = row.director
 			r.failOnC(row.fault)
 			wantText(t, r.Check(t.Context(), row.name), row.want)
 		}
-		r.Force, r.director = true, uses(a, 2)
+		r.Force = true
+		r.director = uses(a, 2)
 		must.NoError(t, r.Check(t.Context(), secrets.SyncKey))
 		wantText(t, r.Rotate(t.Context(), secrets.SyncKey), "has not read")
 		wantText(t, r.Rotate(t.Context(), Authority), "etcd has not come back")
@@ -232,7 +240,8 @@ func TestWhenEtcdRestarts(t *testing.T) {
 
 func TestMemberComesBackToNewCA(t *testing.T) {
 	director, server := oldPair(t, 1)
-	s, ctx := director.session, t.Context()
+	s := director.session
+	ctx := t.Context()
 	must.NoError(t, s.Repair(ctx))
 	for range 4 {
 		must.NoError(t, s.AdvanceAuthority(ctx, s.Roster().Authorities.Rotation))

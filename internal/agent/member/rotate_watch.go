@@ -23,12 +23,15 @@ func watchRotations(s *cluster.Session) func(context.Context) error {
 		if !s.Self().Has(cluster.Director) {
 			return nil
 		}
-		open, command := secrets.InRotation(s), "rotate"
+		open := secrets.InRotation(s)
+		command := "rotate"
 		if r := s.Roster().Authorities.Rotation; r.Step != cluster.Idle && len(open) == 0 {
-			open[Authority], command = r, "rotate-ca"
+			open[Authority] = r
+			command = "rotate-ca"
 		}
 		if !maps.Equal(open, last) {
-			last, since = open, time.Now()
+			last = open
+			since = time.Now()
 		}
 		if len(open) == 0 || time.Since(since) < stalledAfter {
 			return nil

@@ -73,8 +73,10 @@ func (s *seat) start(o voter.Options) (*voter.Voter, error) {
 		return nil, s.damage
 	}
 	v, err := voter.Start(o)
-	if s.damagedFolder = ""; errors.Is(err, voter.ErrDamaged) {
-		s.damage, s.damagedFolder = err, o.Folder
+	s.damagedFolder = ""
+	if errors.Is(err, voter.ErrDamaged) {
+		s.damage = err
+		s.damagedFolder = o.Folder
 	}
 	return v, err
 }
@@ -83,11 +85,13 @@ func (s *seat) start(o voter.Options) (*voter.Voter, error) {
 func (m *member) vote(ctx context.Context) error {
 	m.seat.mu.Lock()
 	defer m.seat.mu.Unlock()
-	self, generation := m.session.Self(), m.session.Roster().Generation
+	self := m.session.Self()
+	generation := m.session.Roster().Generation
 	data := cluster.EtcdFolder(m.folder, generation)
 	if v := m.seat.running.Load(); v != nil {
 		if self.Voter && generation == m.seat.generation && !closed(v.Done()) {
-			if v.Recheck(); m.distrustsPeers() {
+			v.Recheck()
+			if m.distrustsPeers() {
 				m.seat.stop() // the next round starts it
 			}
 			return m.seat.stopIfFull(ctx, data)
@@ -129,7 +133,8 @@ func (m *member) giveUp(data string) error {
 func (m *member) startVoter(ctx context.Context, o voter.Options, generation int) (err error) {
 	seed := filepath.Join(o.Folder, seedFile)
 	if _, err := os.Stat(seed); err != nil && !voter.HasData(o.Folder) {
-		if o.Peers, err = m.peers(ctx, o); o.Peers == nil {
+		o.Peers, err = m.peers(ctx, o)
+		if o.Peers == nil {
 			return err
 		}
 	}
@@ -187,7 +192,8 @@ func (m *member) peers(ctx context.Context, o voter.Options) (map[string]netip.A
 
 func (m *member) voterOptions(generation int) voter.Options {
 	self := m.session.Self()
-	certificate, ca := cluster.CertificateFile(m.folder), cluster.AuthorityFile(m.folder)
+	certificate := cluster.CertificateFile(m.folder)
+	ca := cluster.AuthorityFile(m.folder)
 	policy := access.New(m.session)
 	return voter.Options{
 		Folder: cluster.EtcdFolder(m.folder, generation), Name: self.ID, Address: self.EtcdAddress(), Log: m.host.Log,

@@ -49,7 +49,8 @@ func (s *Settings) check() error {
 	for i, endpoint := range s.Endpoints {
 		s.Endpoints[i] = strings.TrimPrefix(endpoint, "https://")
 		host, port, err := net.SplitHostPort(s.Endpoints[i])
-		if n, _ := strconv.Atoi(port); err != nil || host == "" || strings.Contains(host, "/") || n < 1 || n > 65535 {
+		n, _ := strconv.Atoi(port)
+		if err != nil || host == "" || strings.Contains(host, "/") || n < 1 || n > 65535 {
 			return fmt.Errorf("endpoints %q: expected HOST:PORT, such as 192.0.2.9:2379", endpoint)
 		}
 	}

@@ -60,7 +60,8 @@ func ownStep(c *census.Census) (step census.Step, due bool) {
 }
 
 func (m *member) take(ctx context.Context, step census.Step) (err error) {
-	switch name := step.Machine.Name; step.Action {
+	name := step.Machine.Name
+	switch step.Action {
 	case census.Appoint, census.Dismiss:
 		if step.Action == census.Appoint {
 			m.backUpBeforeChange(ctx)
@@ -74,7 +75,8 @@ func (m *member) take(ctx context.Context, step census.Step) (err error) {
 	case census.AddLearner:
 		_, err = m.session.Etcd().AddLearner(ctx, step.Machine.EtcdAddress())
 	case census.Promote:
-		if err = m.session.Etcd().Promote(ctx, step.Member); err == nil {
+		err = m.session.Etcd().Promote(ctx, step.Member)
+		if err == nil {
 			m.host.Emit(daemon.Event{State: "VOTER", Subject: name, Message: name + " is a voter"})
 		}
 	case census.Unseat:
@@ -84,7 +86,8 @@ func (m *member) take(ctx context.Context, step census.Step) (err error) {
 		if step.Machine.ID == m.session.Self().ID {
 			m.seat.handOver(ctx)
 		}
-		if err = m.session.Etcd().Remove(ctx, step.Member); err == nil && name != "" {
+		err = m.session.Etcd().Remove(ctx, step.Member)
+		if err == nil && name != "" {
 			m.host.Emit(daemon.Event{State: "UNSEATED", Subject: name, Message: name + " has stopped voting"})
 		} else if err == nil {
 			m.host.Emit(daemon.Event{State: "UNSEATED", Level: slog.LevelWarn, Message: "removed a member of etcd that the roster does not name"})

@@ -33,7 +33,8 @@ func (m *member) followRoster(ctx context.Context) error {
 func (m *member) fetchRosters(ctx context.Context, from []cluster.Machine) error {
 	ctx, cancel := context.WithTimeout(ctx, rosterTimeout)
 	defer cancel()
-	have, faults := hashOf(m.session.SignedRoster()), make([]error, len(from))
+	have := hashOf(m.session.SignedRoster())
+	faults := make([]error, len(from))
 	var asking sync.WaitGroup
 	for i, other := range from {
 		asking.Go(func() {

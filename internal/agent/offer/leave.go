@@ -45,7 +45,8 @@ func (p *part) Routes() []control.Route {
 func (p *part) markAway(ctx context.Context, away bool) (s Status, err error) {
 	changed := false
 	p.update(func() {
-		if changed = len(p.status.Names) > 0 && p.status.Away != away; changed {
+		changed = len(p.status.Names) > 0 && p.status.Away != away
+		if changed {
 			p.status.Away = away
 		}
 		s = p.status

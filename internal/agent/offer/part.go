@@ -61,7 +61,11 @@ func (p *part) update(change func()) {
 }
 
 func (p *part) Set(s settings) {
-	p.update(func() { p.status.Names, p.leftOut = s.names, s.leftOut; p.wake() })
+	p.update(func() {
+		p.status.Names = s.names
+		p.leftOut = s.leftOut
+		p.wake()
+	})
 }
 
 // Status returns a Status.
@@ -107,7 +111,8 @@ func (p *part) keep(ctx context.Context, session *cluster.Session) {
 		current, wake := context.WithTimeout(ctx, p.every)
 		p.update(func() { p.wake = wake })
 		version, err := p.publish(ctx, session)
-		if p.report(err); err == nil {
+		p.report(err)
+		if err == nil {
 			_ = session.Store().Await(current, agents.Key(session.Self().ID), version)
 		}
 		_ = sleep.For(current, retryAfter) // so a store that keeps dropping the offer costs little
@@ -117,7 +122,8 @@ func (p *part) keep(ctx context.Context, session *cluster.Session) {
 
 func (p *part) report(err error) {
 	p.update(func() {
-		if p.status.Error = ""; err != nil {
+		p.status.Error = ""
+		if err != nil {
 			p.status.Error = err.Error()
 		}
 	})
@@ -131,7 +137,8 @@ func (p *part) publish(ctx context.Context, session *cluster.Session) (store.Ver
 	}
 	p.publishing.Lock()
 	defer p.publishing.Unlock()
-	path, now := filepath.Join(p.host.State, "offer.json"), time.Now()
+	path := filepath.Join(p.host.State, "offer.json")
+	now := time.Now()
 	last, err := discovery.Load[agents.Offer](path)
 	if err != nil {
 		p.host.Log.Warn("can't read the last offer, so the clock numbers the next", "error", err)
@@ -139,7 +146,8 @@ func (p *part) publish(ctx context.Context, session *cluster.Session) (store.Ver
 	o := agents.Offer{Serial: max(last.Serial+1, uint64(max(now.UnixMilli(), 0))), Names: map[string]time.Time{}, At: now}
 	p.update(func() {
 		for _, name := range p.status.Names {
-			if o.Names[name] = last.Names[name]; o.Names[name].IsZero() {
+			o.Names[name] = last.Names[name]
+			if o.Names[name].IsZero() {
 				o.Names[name] = now
 			}
 		}
@@ -164,7 +172,8 @@ func (p *part) publishNow(ctx context.Context) error {
 		return err
 	}
 	defer session.Close()
-	if _, err = p.publish(ctx, session); errors.Is(err, errNoServer) {
+	_, err = p.publish(ctx, session)
+	if errors.Is(err, errNoServer) {
 		return nil
 	}
 	return err

@@ -20,7 +20,8 @@ import (
 func TestLifeOfAnOffer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		web, began := c.Add("web1", cluster.Server), time.Now()
+		web := c.Add("web1", cluster.Server)
+		began := time.Now()
 		host := daemon.Host{Log: slog.New(slog.DiscardHandler), State: t.TempDir()}
 		start := func() (*part, func()) {
 			p := newPart(host, func() (*cluster.Session, error) { return c.Reopen(web), nil })

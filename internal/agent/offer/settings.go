@@ -44,7 +44,8 @@ func (s *settings) readNames(l *keyword.Line) error {
 
 func (s *settings) check() error {
 	slices.Sort(s.names)
-	if s.names = slices.Compact(s.names); len(s.names) == 0 {
+	s.names = slices.Compact(s.names)
+	if len(s.names) == 0 {
 		return errors.New("expected a name in it, such as: name web")
 	} else if len(s.names) > agents.MaxNames {
 		return fmt.Errorf("expected at most %d names", agents.MaxNames)

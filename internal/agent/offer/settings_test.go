@@ -16,7 +16,8 @@ func TestWrongNameTakesNoOther(t *testing.T) {
 	}
 	p := newPart(daemon.Host{}, nil)
 	p.Set(s)
-	if got := p.Status().(Status); !slices.Equal(got.Names, []string{"api", "web"}) || got.Error != `"a/b" is left out: `+expectedName {
+	got := p.Status().(Status)
+	if !slices.Equal(got.Names, []string{"api", "web"}) || got.Error != `"a/b" is left out: `+expectedName {
 		t.Errorf("got %+v", got)
 	}
 }

@@ -37,7 +37,8 @@ func readLedger(path string) ([]wire.Record, error) {
 		return nil, err
 	}
 	var l ledger
-	if err = json.Unmarshal(text, &l); l.Version > ledgerVersion {
+	err = json.Unmarshal(text, &l)
+	if l.Version > ledgerVersion {
 		return nil, fmt.Errorf("%s is from a newer Drover: upgrade again, or move the file away", path)
 	}
 	for i := 0; err == nil && i < len(l.Records); i++ {

@@ -51,7 +51,8 @@ func (m *Machine) folders() []string {
 	var foreign []string
 	for i := range m.Files.Trees {
 		t := &m.Files.Trees[i]
-		if path := string(t.Path); t.Origin != m.Files.Name {
+		path := string(t.Path)
+		if t.Origin != m.Files.Name {
 			foreign = append(foreign, path)
 		} else if slices.ContainsFunc(m.Backup.Folders, func(folder string) bool { return tree.Within(path, folder) }) {
 			all = append(all, path)

@@ -14,7 +14,9 @@ import (
 
 func TestAdmit(t *testing.T) {
 	trees := []filesync.TreeStatus{{Path: "/www/shop"}, {Path: "/www/uploads"}, {Path: "/unsaved"}}
-	trees[0].Origin, trees[1].Origin, trees[2].Origin = "rs1", "rs2", "rs1"
+	trees[0].Origin = "rs1"
+	trees[1].Origin = "rs2"
+	trees[2].Origin = "rs1"
 	m := Machine{
 		Allowed: []wire.Kind{wire.KindRestoreBeside}, Backup: &backup.Config{Folders: []string{"/www", "/srv"}},
 		Backups: backup.PartState{State: "/state"}, Files: filesync.Status{Name: "rs1", Trees: trees},

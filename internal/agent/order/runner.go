@@ -48,7 +48,8 @@ func (r *Runner) Start(ctx context.Context, q wire.Request, w Worker) (wire.Reco
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	err := cmp.Or(q.Validate(), r.load())
-	if i := slices.IndexFunc(r.records, func(old wire.Record) bool { return old.ID == q.ID }); err == nil && i >= 0 {
+	i := slices.IndexFunc(r.records, func(old wire.Record) bool { return old.ID == q.ID })
+	if err == nil && i >= 0 {
 		if r.records[i].String() == q.String() {
 			return r.records[i], nil
 		}
@@ -57,7 +58,8 @@ func (r *Runner) Start(ctx context.Context, q wire.Request, w Worker) (wire.Reco
 	if err == nil {
 		err = r.accept(ctx, q, w)
 	}
-	if r.audit(q, err); err != nil {
+	r.audit(q, err)
+	if err != nil {
 		return wire.Record{}, err
 	}
 	r.ended = make(chan struct{})
@@ -89,7 +91,8 @@ func (r *Runner) accept(ctx context.Context, q wire.Request, w Worker) error {
 func (r *Runner) audit(q wire.Request, refusal error) {
 	c := control.Change{Caller: q.Caller, Operation: "order", What: "sent an invalid order"}
 	if q.Validate() == nil {
-		c.Operation, c.What = string(q.Kind()), "told this agent to "+q.String()
+		c.Operation = string(q.Kind())
+		c.What = "told this agent to " + q.String()
 		c.Request, _ = json.Marshal(map[string]string{"id": q.ID}) // strings can't fail
 	}
 	if refusal != nil {
@@ -105,7 +108,8 @@ func (r *Runner) do(ctx context.Context, o wire.Order, w Worker) (result wire.Re
 			err = fmt.Errorf("it panicked: %v", fault)
 		}
 	}()
-	if result, err = w.Do(ctx, o, &r.meter); err != nil && ctx.Err() != nil {
+	result, err = w.Do(ctx, o, &r.meter)
+	if err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("the agent was stopped: %w", err)
 	}
 	return result, err
@@ -121,11 +125,14 @@ func (r *Runner) finish(result wire.Result, err error) {
 
 func (r *Runner) conclude(result wire.Result, err error) {
 	last := &r.records[0]
-	last.State, last.Ended, last.Result = wire.Done, time.Now(), result
+	last.State = wire.Done
+	last.Ended = time.Now()
+	last.Result = result
 	what := fmt.Sprintf("%s's order to %s", last.User, last.Order)
 	e := daemon.Event{State: "DONE", Message: what + " is done"}
 	if err != nil {
-		last.State, last.Error = wire.Failed, short(err.Error())
+		last.State = wire.Failed
+		last.Error = short(err.Error())
 		e = daemon.Event{State: "FAILED", Level: slog.LevelError, Message: what + " failed: " + err.Error()}
 	}
 	r.host.Emit(e)
@@ -141,7 +148,8 @@ func (r *Runner) load() (err error) {
 		return nil
 	}
 	r.records, err = readLedger(r.file)
-	if r.loaded = err == nil; len(r.records) > 0 && r.records[0].State == wire.Running {
+	r.loaded = err == nil
+	if len(r.records) > 0 && r.records[0].State == wire.Running {
 		advice := "the data is either restored or as it was, so look at it before you try again"
 		if o := r.records[0].Switchover; o != nil {
 			advice = fmt.Sprintf(`run "drover mariadb switchover --to %s" on a database server to finish`, o.To)

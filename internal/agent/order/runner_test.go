@@ -43,9 +43,11 @@ func expect(t *testing.T, r *Runner, q wire.Request, j job, want string) {
 }
 
 func TestOnceAndOneAtATime(t *testing.T) {
-	folder, release := t.TempDir(), make(chan struct{})
+	folder := t.TempDir()
+	release := make(chan struct{})
 	var runs atomic.Int32
-	r, work := runnerIn(folder), job(func() { runs.Add(1); <-release })
+	r := runnerIn(folder)
+	work := job(func() { runs.Add(1); <-release })
 	var senders sync.WaitGroup
 	for range 10 {
 		senders.Go(func() { expect(t, r, switchTo("a", "db2"), work, "running  <nil>") })

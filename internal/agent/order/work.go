@@ -85,7 +85,8 @@ func (m *Machine) restore(ctx context.Context, o *wire.Restore, meter *progress.
 	if err != nil {
 		return wire.Result{}, err
 	}
-	restored.Notes, restored.Problems = shortList(restored.Notes), shortList(restored.Problems)
+	restored.Notes = shortList(restored.Notes)
+	restored.Problems = shortList(restored.Problems)
 	restored.Lacks = shortList(restored.Lacks)
 	return wire.Result{Restored: &restored}, nil
 }

@@ -77,7 +77,9 @@ func TestUpByXDP(t *testing.T) {
 		check(t, "clamped interfaces", []string(nil), clampedOn(t))
 	}
 	addLink(t, "eth1.5", "198.51.100.12/32")
-	cfg.Interfaces, cfg.ClampMSS, cfg.Ports = []string{"eth1.5"}, true, nil
+	cfg.Interfaces = []string{"eth1.5"}
+	cfg.ClampMSS = true
+	cfg.Ports = nil
 	s := up1(t, cfg)
 	check(t, "interfaces", []string{"eth1.5 tc"}, attachedTo(s))
 	check(t, "segment sizes", [2]uint32{1412, 1392}, [2]uint32{s.MSS4, s.MSS6})
@@ -87,7 +89,8 @@ func TestUpByXDP(t *testing.T) {
 	s = up1(t, cfg)
 	check(t, "interfaces", []string(nil), attachedTo(s))
 	check(t, "clamped interfaces", []string{"eth1.5"}, clampedOn(t))
-	cfg.ClampMSS, cfg.Interfaces = false, nil
+	cfg.ClampMSS = false
+	cfg.Interfaces = nil
 	s = up1(t, cfg)
 	check(t, "VIPs", cfg.VIPs, s.VIPs)
 	check(t, "pins", []string(nil), pinsLeft(t))
@@ -124,7 +127,8 @@ func ingressOf(t *testing.T, name string) pins.Placement {
 func TestUpTakesOver(t *testing.T) {
 	cfg := newServer(t)
 	for _, mode := range []link.XDPAttachFlags{link.XDPDriverMode, link.XDPGenericMode} {
-		program, index := links.PassProgram(t, pins.ServerProgram), links.Device(t, "eth0").Attrs().Index
+		program := links.PassProgram(t, pins.ServerProgram)
+		index := links.Device(t, "eth0").Attrs().Index
 		err := pins.With(pins.RealServer, true, func(folder string) error {
 			old, err := link.AttachXDP(link.XDPOptions{Program: program, Interface: index, Flags: mode})
 			if err != nil {
@@ -187,7 +191,8 @@ func TestFailedUpLeavesNothing(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			cfg := newServer(t)
-			cfg.VIPs, cfg.ClampMSS = []netip.Addr{vip4, other, vip6}, true
+			cfg.VIPs = []netip.Addr{vip4, other, vip6}
+			cfg.ClampMSS = true
 			must.NoError(t, errors.Join(kernel{}.addVIP(vip4), row.spoil(cfg)))
 			before := dump(t)
 			_, err := Up(cfg)
@@ -209,7 +214,10 @@ func TestFailedUpLeavesNothing(t *testing.T) {
 // nothing behind. test/kernel sends packets through them, on a kernel that has them all.
 func TestUpByKernel(t *testing.T) {
 	cfg := newServer(t)
-	cfg.Tunnel, cfg.ClampMSS, cfg.Ports, cfg.Interfaces = Kernel, true, nil, nil
+	cfg.Tunnel = Kernel
+	cfg.ClampMSS = true
+	cfg.Ports = nil
+	cfg.Interfaces = nil
 	links := linkNames(t)
 	warnings, err := Up(cfg)
 	if err != nil {
@@ -239,7 +247,8 @@ func linkNames(t *testing.T) []string {
 	must.NoError(t, err)
 	var names []string
 	for _, device := range devices {
-		if name := device.Attrs().Name; name != "sit0" && name != "tunl0" && !strings.HasPrefix(name, "ip6tnl") &&
+		name := device.Attrs().Name
+		if name != "sit0" && name != "tunl0" && !strings.HasPrefix(name, "ip6tnl") &&
 			!strings.HasPrefix(name, "gre") && !strings.HasPrefix(name, "erspan") && !strings.HasPrefix(name, "ip6gre") {
 			names = append(names, name)
 		}
@@ -253,7 +262,9 @@ func TestUpKernelAfterXDP(t *testing.T) {
 	cfg := newServer(t)
 	before := up1(t, cfg)
 	wanted := cfg
-	wanted.Tunnel, wanted.Interfaces, wanted.VIPs = Kernel, nil, []netip.Addr{other}
+	wanted.Tunnel = Kernel
+	wanted.Interfaces = nil
+	wanted.VIPs = []netip.Addr{other}
 	_, refused := Up(wanted)
 	s, err := ReadStatus(cfg.Record)
 	must.NoError(t, err)

@@ -77,11 +77,14 @@ func synFrame(t *testing.T, f family, from netip.Addr, syn, ack bool, options []
 	segment := serialize(t, tcp)
 	segment = append(segment, options...) // gopacket knows better than to write wrong ones
 	segment[12] = byte(len(segment)/4) << 4
-	segment[16], segment[17] = 0, 0
+	segment[16] = 0
+	segment[17] = 0
 	packet := serialize(t, header, gopacket.Payload(segment))
-	start, addresses := 20, packet[12:20]
+	start := 20
+	addresses := packet[12:20]
 	if f == v6 {
-		start, addresses = 40, packet[8:40]
+		start = 40
+		addresses = packet[8:40]
 	}
 	pseudo := append(append([]byte{}, addresses...), 0, 6, 0, byte(len(segment)))
 	binary.BigEndian.PutUint16(packet[start+16:], ^sumOf(append(pseudo, packet[start:]...)))

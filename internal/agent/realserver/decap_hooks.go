@@ -42,7 +42,8 @@ func attachDecap(folder string, programs serverPrograms, interfaces []pins.Inter
 		return err
 	}
 
-	wanted, refused := map[string]bool{}, false
+	wanted := map[string]bool{}
+	refused := false
 	for _, i := range interfaces {
 		if !atXDP[i.Index] {
 			continue
@@ -53,7 +54,8 @@ func attachDecap(folder string, programs serverPrograms, interfaces []pins.Inter
 		if err != nil {
 			return err
 		}
-		wanted[pin], atXDP[i.Index] = attached, attached
+		wanted[pin] = attached
+		atXDP[i.Index] = attached
 		refused = refused || !attached
 	}
 
@@ -106,7 +108,8 @@ func linkPin(folder string, links map[int]string, i pins.Interface) string {
 		return pin
 	}
 
-	pin, taken := filepath.Join(folder, pins.LinkName(i.Name)), slices.Collect(maps.Values(links))
+	pin := filepath.Join(folder, pins.LinkName(i.Name))
+	taken := slices.Collect(maps.Values(links))
 	for slices.Contains(taken, pin) {
 		pin += "%"
 	}

@@ -93,7 +93,8 @@ func TestLeftAlone(t *testing.T) {
 	}{
 		{"ARP", "pass other", func(t *testing.T) []byte {
 			f := frame(t, v4, make([]byte, 46))
-			f[12], f[13] = 8, 6
+			f[12] = 8
+			f[13] = 6
 			return f
 		}},
 		{"plain TCP", "pass other", func(t *testing.T) []byte { return frame(t, v4, inner(t, v4, v4.vip, 0, 10)) }},
@@ -232,7 +233,8 @@ func TestSources(t *testing.T) {
 		check(t, fmt.Sprint(step.sources), step.want, verdict)
 	}
 	check(t, "counters", map[string]uint64{"decap gue": 2, "drop source": 1}, r.counted())
-	cfg.VIPs, cfg.Ports = []netip.Addr{v6.vip}, []uint16{guePort + 1}
+	cfg.VIPs = []netip.Addr{v6.vip}
+	cfg.Ports = []uint16{guePort + 1}
 	r.set(cfg)
 	r.run(in)
 	r.run(tunnels[0].wrap(t, v4, v4, 0, inner(t, v4, v4.vip, 0, 10)))

@@ -65,7 +65,8 @@ func planFor(cfg Config, before devices) (plan, error) {
 	}
 	p.ClampMSS, p.QuietPorts, p.rules = false, nil, &rules{Quiet: slices.Sorted(slices.Values(cfg.QuietPorts)), vips: cfg.VIPs}
 	if cfg.Tunnel == XDP {
-		p.Tunnel, p.rules.tunnels = Kernel, tunnelNames(before)
+		p.Tunnel = Kernel
+		p.rules.tunnels = tunnelNames(before)
 		p.warnings = []string{"this kernel can't run the tunnel xdp: its own devices unpack instead, on every interface"}
 	}
 	if cfg.ClampMSS {

@@ -21,7 +21,9 @@ func withoutBPF(t *testing.T) {
 func TestClampWithoutBPF(t *testing.T) {
 	withoutBPF(t)
 	cfg := newServer(t)
-	cfg.Tunnel, cfg.Ports, cfg.ClampMSS = None, nil, true
+	cfg.Tunnel = None
+	cfg.Ports = nil
+	cfg.ClampMSS = true
 	s := up1(t, cfg)
 	check(t, "segment sizes", [2]uint32{1412, 1392}, [2]uint32{s.MSS4, s.MSS6})
 	check(t, "problems", 0, len(s.Problems))

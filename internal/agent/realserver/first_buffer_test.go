@@ -30,7 +30,8 @@ func (r *rig) runSplit(frame []byte, firstBuffer int) (verdict uint32, out []byt
 func TestHeadersBeyondFirstBuffer(t *testing.T) {
 	const ect0, ce = 2, 3
 	r := newRig(t)
-	wantCounted, wantLeft := map[string]uint64{}, uint64(0)
+	wantCounted := map[string]uint64{}
+	wantLeft := uint64(0)
 
 	for _, w := range tunnels {
 		for _, out := range families {

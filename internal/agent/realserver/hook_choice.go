@@ -36,7 +36,8 @@ func (c *hookChoice) request(hook pins.Hook) {
 	}
 
 	c.requested = true
-	c.Asked, c.Refusals = hook, nil
+	c.Asked = hook
+	c.Refusals = nil
 	if hook == pins.Auto {
 		c.Asked = ""
 	}
@@ -88,7 +89,9 @@ func (c *hookChoice) explain(i *pins.Interface, vip string) {
 	}
 
 	advice := c.devices.Advise(i.Index, why, c.Refusals[i.Index])
-	i.Why, i.Asked, i.Detail = why.String(), why.Asked(), advice.Detail
+	i.Why = why.String()
+	i.Asked = why.Asked()
+	i.Detail = advice.Detail
 	if !c.hasDirector {
 		i.Remedy = advice.Remedy("drover", "realserver", "up", "--keep", "--vip", vip, "--hook", string(advice.Then))
 	}
@@ -105,7 +108,8 @@ func hookWarnings(cfg Config, notes hookNotes) (warnings []string) {
 
 	for _, index := range slices.Sorted(maps.Keys(notes.Refusals)) {
 		if device, err := netlink.LinkByIndex(index); err == nil {
-			name, said := device.Attrs().Name, notes.Refusals[index]
+			name := device.Attrs().Name
+			said := notes.Refusals[index]
 			warnings = append(warnings, fmt.Sprintf("%s uses TC: %v (%s)", name, pins.DriverRefused, said))
 		}
 	}

@@ -187,7 +187,8 @@ func TestPartnerOnTheWire(t *testing.T) {
 func TestManyInterfaces(t *testing.T) {
 	const count = 70
 	cfg := newServer(t)
-	cfg.Interfaces, cfg.ClampMSS = nil, true
+	cfg.Interfaces = nil
+	cfg.ClampMSS = true
 	for n := 1; n < count; n++ {
 		addLink(t, fmt.Sprint("v", n), fmt.Sprintf("203.0.113.%d/32", n))
 	}

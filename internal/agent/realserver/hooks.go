@@ -34,9 +34,11 @@ func (p tcProgram) attach(folder string, program *ebpf.Program, interfaces []pin
 
 // attachEach is attach with a program that depends on the interface.
 func (p tcProgram) attachEach(folder string, interfaces []pins.Interface, programFor func(pins.Interface) *ebpf.Program) error {
-	wanted, filtered := map[string]bool{}, map[int]bool{}
+	wanted := map[string]bool{}
+	filtered := map[int]bool{}
 	for _, i := range interfaces {
-		p.hook.Program, p.hook.To = programFor(i), i
+		p.hook.Program = programFor(i)
+		p.hook.To = i
 		byFilter, err := pins.AttachTC(p.hook, p.pin(folder))
 		if err == nil && byFilter {
 			err = pins.KeepWitness(folder)
@@ -44,7 +46,8 @@ func (p tcProgram) attachEach(folder string, interfaces []pins.Interface, progra
 		if err != nil {
 			return fmt.Errorf("attach %s to %s: %w", p.hook.Name, i.Name, err)
 		}
-		wanted[p.pin(folder)], filtered[i.Index] = true, byFilter
+		wanted[p.pin(folder)] = true
+		filtered[i.Index] = byFilter
 	}
 	return errors.Join(detachOthers(folder, p.prefix, wanted), pins.RemoveTCFilters(p.hook.Name, filtered))
 }

@@ -94,7 +94,8 @@ func vipAddr(vip netip.Addr) *netlink.Addr {
 	}}
 	if vip.Is6() {
 		addr.Flags = unix.IFA_F_NODAD | unix.IFA_F_NOPREFIXROUTE
-		addr.ValidLft, addr.PreferedLft = math.MaxUint32, 0
+		addr.ValidLft = math.MaxUint32
+		addr.PreferedLft = 0
 	}
 	return addr
 }

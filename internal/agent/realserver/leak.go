@@ -61,7 +61,8 @@ func (f *LeakFinder) arpRules() firewall.ARPRules {
 	if time.Since(f.read) > keep {
 		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		defer cancel()
-		if rules := firewall.ReadARP(ctx); ctx.Err() == nil { // a busy machine keeps the last ones
+		rules := firewall.ReadARP(ctx)
+		if ctx.Err() == nil { // a busy machine keeps the last ones
 			f.rules = rules
 		}
 		f.read = time.Now()
@@ -117,7 +118,8 @@ func locate(links []iface, vips []netip.Addr, ours []string) (hidden []netip.Add
 		name := link.Name
 		for _, a := range link.addresses {
 			ip, _ := netip.AddrFromSlice(a.IP)
-			switch ip = ip.Unmap(); {
+			ip = ip.Unmap()
+			switch {
 			case !slices.Contains(vips, ip):
 			case link.RawFlags&(unix.IFF_LOOPBACK|unix.IFF_NOARP) == 0 && !slices.Contains(ours, name):
 				exposed = append(exposed, Leak{

@@ -127,9 +127,12 @@ var counters = []struct {
 func readCounters(maps *serverMaps) ([]Counter, error) {
 	all := make([]Counter, 0, len(counters))
 	for _, described := range counters {
-		c, m, row := described.Counter, maps.Outcomes, described.outcome
+		c := described.Counter
+		m := maps.Outcomes
+		row := described.outcome
 		if row > serverOutcomeOUTCOMES {
-			m, row = maps.MoreOutcomes, row-serverOutcomeOUTCOME_HOLD_FRAGMENT
+			m = maps.MoreOutcomes
+			row = row - serverOutcomeOUTCOME_HOLD_FRAGMENT
 		}
 		if m == nil { // an older version is attached
 			continue

@@ -247,16 +247,19 @@ func (u plainUDP) SerializeTo(b gopacket.SerializeBuffer, options gopacket.Seria
 // remoteChecksum replaces a packet's TCP checksum by the sum of its pseudo header, as a sender with checksum offload
 // does. GUE's private option asks the receiver to complete it.
 func remoteChecksum(gue []byte, f family, packet []byte) (header, changed []byte) {
-	start, addresses := 20, packet[12:20]
+	start := 20
+	addresses := packet[12:20]
 	if f == v6 {
-		start, addresses = 40, packet[8:40]
+		start = 40
+		addresses = packet[8:40]
 	}
 	const tcpChecksum = 16
 	changed = append([]byte{}, packet...)
 	length := len(packet) - start
 	pseudo := append(append([]byte{}, addresses...), 0, 6, byte(length>>8), byte(length))
 	sum := sumOf(pseudo)
-	changed[start+tcpChecksum], changed[start+tcpChecksum+1] = byte(sum>>8), byte(sum)
+	changed[start+tcpChecksum] = byte(sum >> 8)
+	changed[start+tcpChecksum+1] = byte(sum)
 	gue[0], gue[3] = 2, 1 // two words, private flags
 	return append(gue, 0x80, 0, 0, 0, 0, byte(start), 0, byte(start+tcpChecksum)), changed
 }

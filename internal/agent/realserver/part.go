@@ -121,7 +121,9 @@ func (p *part) up() error {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.state.VIPs, p.state.Tunnel, p.state.QuietPorts = c.VIPs, rec.Tunnel, rec.Quiet
+	p.state.VIPs = c.VIPs
+	p.state.Tunnel = rec.Tunnel
+	p.state.QuietPorts = rec.Quiet
 	return nil
 }
 
@@ -147,7 +149,9 @@ func (p *part) reconcile(all bool) error {
 		}
 		p.host.Emit(daemon.Event{State: "HEALED", Level: slog.LevelWarn, Message: strings.Join(found, "; ")})
 		p.mu.Lock()
-		p.state.Healed, p.state.Last, p.state.Found = p.state.Healed+1, time.Now(), found
+		p.state.Healed = p.state.Healed + 1
+		p.state.Last = time.Now()
+		p.state.Found = found
 		p.mu.Unlock()
 	}
 	if !all {
@@ -197,7 +201,8 @@ func (p *part) Status() any {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.state
-	s.VIPs, s.Found = slices.Clone(s.VIPs), slices.Clone(s.Found)
+	s.VIPs = slices.Clone(s.VIPs)
+	s.Found = slices.Clone(s.Found)
 	s.QuietPorts = slices.Clone(s.QuietPorts)
 	return s
 }

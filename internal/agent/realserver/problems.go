@@ -102,7 +102,8 @@ func arpProblems(links []iface, vips []netip.Addr, rules firewall.ARPRules) ([]L
 		}
 		if len(where) > 0 {
 			l := Leak{VIPs: strings.Join(exposed, ", "), Interfaces: strings.Join(where, ", "), Answers: answers}
-			l.Fix, l.Settings = SysctlCommand(settings), settings
+			l.Fix = SysctlCommand(settings)
+			l.Settings = settings
 			l.what = fmt.Sprintf(leak.effect, l.VIPs, l.Interfaces)
 			found = append(found, l)
 		}

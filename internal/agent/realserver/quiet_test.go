@@ -39,7 +39,8 @@ type wire struct {
 
 func newWire(t *testing.T) *wire {
 	t.Helper()
-	eth0, peer := links.Device(t, "eth0").Attrs(), links.Device(t, "eth0_peer")
+	eth0 := links.Device(t, "eth0").Attrs()
+	peer := links.Device(t, "eth0_peer")
 	err := netlink.LinkSetUp(peer)
 	for _, f := range families {
 		err = errors.Join(err,

@@ -122,7 +122,8 @@ func upTunnel(asked Config, rec *record) (warnings []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	before, wanted := rec.Devices, devices{}
+	before := rec.Devices
+	wanted := devices{}
 	if cfg.rules != nil { // before the devices that they guard
 		if err := cfg.rules.install(); err != nil {
 			return nil, err
@@ -153,7 +154,10 @@ func upTunnel(asked Config, rec *record) (warnings []string, err error) {
 			return warnings, err
 		}
 	}
-	rec.Devices, rec.Tunnel, rec.Rules, rec.Quiet = wanted, cfg.Tunnel, cfg.rules, asked.QuietPorts
+	rec.Devices = wanted
+	rec.Tunnel = cfg.Tunnel
+	rec.Rules = cfg.rules
+	rec.Quiet = asked.QuietPorts
 	return slices.Concat(cfg.warnings, warnings, hookWarnings(cfg.Config, rec.Hooks)), rec.write(cfg.Record)
 }
 

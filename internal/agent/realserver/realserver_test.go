@@ -86,7 +86,8 @@ func check(t *testing.T, what string, want, got any) {
 }
 
 func TestOrder(t *testing.T) {
-	h, cfg := newFakeHost(), Config{VIPs: []netip.Addr{vip4, vip6}, Record: filepath.Join(t.TempDir(), "record")}
+	h := newFakeHost()
+	cfg := Config{VIPs: []netip.Addr{vip4, vip6}, Record: filepath.Join(t.TempDir(), "record")}
 	must.NoError(t, up(h, cfg))
 	check(t, "up", []string{
 		"arp_ignore=1", "arp_announce=2", "add 192.0.2.100", "add 2001:db8:2::100",
@@ -100,7 +101,8 @@ func TestOrder(t *testing.T) {
 }
 
 func TestUpAgainReplacesVIPsAndKeepsTheFirstValues(t *testing.T) {
-	h, cfg := newFakeHost(), Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
+	h := newFakeHost()
+	cfg := Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
 	h.values["net/ipv4/conf/all/arp_ignore"] = "2"
 	must.NoError(t, up(h, cfg))
 	h.taken()
@@ -116,7 +118,8 @@ func TestUpAgainReplacesVIPsAndKeepsTheFirstValues(t *testing.T) {
 func TestUpKeepsStricterARPSettings(t *testing.T) {
 	const name = "net/ipv4/conf/all/arp_ignore"
 	for before, want := range map[string]string{"0": "1", "1": "1", "2": "2", "3": "1", "8": "8"} {
-		h, cfg := newFakeHost(), Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
+		h := newFakeHost()
+		cfg := Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
 		h.values[name] = before
 		must.NoError(t, up(h, cfg))
 		check(t, "arp_ignore after "+before, want, h.values[name])
@@ -124,7 +127,8 @@ func TestUpKeepsStricterARPSettings(t *testing.T) {
 }
 
 func TestUpEarlyLeavesARunningServerAlone(t *testing.T) {
-	h, cfg := newFakeHost(), Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
+	h := newFakeHost()
+	cfg := Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
 	must.NoError(t, upEarly(h, cfg))
 	check(t, "at boot", []string{"arp_ignore=1", "arp_announce=2", "add 192.0.2.100"}, h.taken())
 	cfg.VIPs = []netip.Addr{other}
@@ -133,7 +137,8 @@ func TestUpEarlyLeavesARunningServerAlone(t *testing.T) {
 }
 
 func TestDownKeepsARPSuppressedWhileAVIPStays(t *testing.T) {
-	h, cfg := newFakeHost(), Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
+	h := newFakeHost()
+	cfg := Config{VIPs: []netip.Addr{vip4}, Record: filepath.Join(t.TempDir(), "record")}
 	must.NoError(t, up(h, cfg))
 	h.taken()
 	h.refuse = "delete 192.0.2.100"

@@ -75,7 +75,9 @@ func (r *rig) delivered(frames ...[]byte) (all [][]byte) {
 
 // TestReassemble cuts each kind of tunnel packet at random places. Fragments that overtake the first one go to the host too.
 func TestReassemble(t *testing.T) {
-	r, random, id := newFragmentRig(t), rand.New(rand.NewPCG(1, 2)), uint16(0)
+	r := newFragmentRig(t)
+	random := rand.New(rand.NewPCG(1, 2))
+	id := uint16(0)
 	for _, w := range tunnels {
 		for _, in := range families {
 			for range 30 {
@@ -100,8 +102,10 @@ func TestReassemble(t *testing.T) {
 func TestOddFragments(t *testing.T) {
 	const ect0, ce = 2, 3
 	packet := inner(t, v4, v4.vip, ect0, 1000)
-	whole, want := tunnels[0].wrap(t, v4, v4, ect0, packet), frame(t, v4, packet)
-	a, b := fragments(whole, 1, 400, 800), fragments(whole, 2, 400, 800)
+	whole := tunnels[0].wrap(t, v4, v4, ect0, packet)
+	want := frame(t, v4, packet)
+	a := fragments(whole, 1, 400, 800)
+	b := fragments(whole, 2, 400, 800)
 	garbled := edit(fragmentOf(whole, 1, 392, 800), 100, 0xee)
 	hosts := fragments(edit(tunnels[1].wrap(t, v4, v4, 0, packet), 36, 1), 13, 400, 800) // UDP to another port, in a's buffer
 	noVIP := fragments(tunnels[0].wrap(t, v4, v4, 0, inner(t, v4, v4.server, 0, 1000)), 1, 400)

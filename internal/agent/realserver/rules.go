@@ -58,7 +58,8 @@ func (r *rules) clamp(cfg Config) error {
 		return err
 	}
 	sizes, err := cfg.segmentSizes(interfaces, own)
-	r.MSS4, r.MSS6 = sizes.v4, sizes.v6
+	r.MSS4 = sizes.v4
+	r.MSS6 = sizes.v6
 	for _, i := range interfaces {
 		r.clamped = append(r.clamped, strconv.Itoa(i.Index))
 	}
@@ -74,9 +75,11 @@ func (r *rules) script(clamped, quieted uint64) string {
 	}
 	var in, out, quiet string
 	for _, vip := range r.vips {
-		family, mss := "ip", r.MSS4
+		family := "ip"
+		mss := r.MSS4
 		if vip.Is6() {
-			family, mss = "ip6", r.MSS6
+			family = "ip6"
+			mss = r.MSS6
 		}
 		in += fmt.Sprintf("%s daddr %s accept\n", family, vip)
 		if len(r.Quiet) > 0 {

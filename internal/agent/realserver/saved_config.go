@@ -34,7 +34,8 @@ func saveConfig(cfg Config) error {
 	if err != nil {
 		return err
 	}
-	rec.Config, rec.Roster = &cfg, rosterOf(cfg)
+	rec.Config = &cfg
+	rec.Roster = rosterOf(cfg)
 	return rec.write(cfg.Record)
 }
 
@@ -62,10 +63,13 @@ func (c Config) over(old Config) Config {
 		c.Tunnel = old.Tunnel
 	}
 	if !c.ClampMSS {
-		c.ClampMSS, c.MSS = old.ClampMSS, old.MSS
+		c.ClampMSS = old.ClampMSS
+		c.MSS = old.MSS
 	}
-	c.VIPs, c.Ports = union(old.VIPs, c.VIPs), union(old.Ports, c.Ports)
-	c.Sources, c.Interfaces = union(old.Sources, c.Sources), union(old.Interfaces, c.Interfaces)
+	c.VIPs = union(old.VIPs, c.VIPs)
+	c.Ports = union(old.Ports, c.Ports)
+	c.Sources = union(old.Sources, c.Sources)
+	c.Interfaces = union(old.Interfaces, c.Interfaces)
 	c.QuietPorts = union(old.QuietPorts, c.QuietPorts)
 	return c
 }

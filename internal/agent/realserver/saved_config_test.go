@@ -8,7 +8,8 @@ import (
 )
 
 func TestKeeping(t *testing.T) {
-	v4, v6 := netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("2001:db8::100")
+	v4 := netip.MustParseAddr("192.0.2.100")
+	v6 := netip.MustParseAddr("2001:db8::100")
 	asked := Config{VIPs: []netip.Addr{v4}, Tunnel: None, Record: filepath.Join(t.TempDir(), "record")}
 	want := Config{VIPs: []netip.Addr{v6}, Tunnel: XDP, Ports: []uint16{6080}, ClampMSS: true, MSS: 1400, QuietPorts: []uint16{80}, Record: asked.Record}
 	if err := saveConfig(want); err != nil {

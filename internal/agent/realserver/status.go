@@ -89,8 +89,11 @@ func ReadStatus(recordPath string) (*Status, error) {
 		return nil, err
 	}
 	if rec.Rules != nil && hasRules() {
-		s.MSS4, s.MSS6, s.Clamped = rec.Rules.MSS4, rec.Rules.MSS6, ruleCounter("clamped")
-		s.QuietPorts, s.Quieted = rec.Rules.Quiet, ruleCounter("quieted")
+		s.MSS4 = rec.Rules.MSS4
+		s.MSS6 = rec.Rules.MSS6
+		s.Clamped = ruleCounter("clamped")
+		s.QuietPorts = rec.Rules.Quiet
+		s.Quieted = ruleCounter("quieted")
 	}
 	err = pins.With(pins.RealServer, false, func(folder string) error { return s.readPins(folder, rec) })
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -121,7 +124,8 @@ func (s *Status) readHooks(folder string, rec record) error {
 	for i := range attached {
 		choice.explain(&attached[i], vip)
 	}
-	s.Interfaces, s.Tunnel = attached, XDP
+	s.Interfaces = attached
+	s.Tunnel = XDP
 	return nil
 }
 
@@ -147,7 +151,8 @@ func (s *Status) readPins(folder string, rec record) error {
 	if err := maps.Settings.Lookup(uint32(0), &settings); err != nil {
 		return fmt.Errorf("read the settings: %w", err)
 	}
-	s.MSS4, s.MSS6 = settings.Mss4, settings.Mss6
+	s.MSS4 = settings.Mss4
+	s.MSS6 = settings.Mss6
 	var port uint16
 	var value uint8
 	entries := maps.GuePorts.Iterate()

@@ -40,7 +40,9 @@ func (d *disks) read(every time.Duration, check func() []status.Values) []status
 			found := check()
 			d.mu.Lock()
 			defer d.mu.Unlock()
-			d.found, d.looking, d.looked = found, false, time.Now()
+			d.found = found
+			d.looking = false
+			d.looked = time.Now()
 		}()
 	}
 	return d.found
@@ -54,7 +56,8 @@ func writtenPaths(m *order.Machine) []string {
 		paths = append(paths, string(m.Files.Trees[i].Path))
 	}
 	if b := m.Backup; b != nil {
-		if paths = append(append(paths, b.Work), b.Folders...); b.MariaDB != nil {
+		paths = append(append(paths, b.Work), b.Folders...)
+		if b.MariaDB != nil {
 			paths = append(paths, b.MariaDB.Data)
 		}
 	}

@@ -18,7 +18,8 @@ func TestFullness(t *testing.T) {
 		{"no inodes", unix.Statfs_t{Blocks: 100, Bfree: 50, Bavail: 50, Files: 100, Ffree: 1}, "df -i"},
 		{"a read-only image", unix.Statfs_t{Blocks: 100, Files: 100, Flags: unix.ST_RDONLY}, ""},
 	} {
-		if share, command := fullness(&row.fs); (share >= fullDisk) != (row.want != "") || row.want != "" && command != row.want {
+		share, command := fullness(&row.fs)
+		if (share >= fullDisk) != (row.want != "") || row.want != "" && command != row.want {
 			t.Errorf("%s: got %v by %q, want %q", row.name, share, command, row.want)
 		}
 	}

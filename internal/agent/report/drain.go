@@ -90,14 +90,16 @@ func (d *drain) begin(timeout time.Duration) bool {
 	if d.id != "" {
 		return false
 	}
-	d.id, d.deadline = rand.Text(), time.Now().Add(timeout)
+	d.id = rand.Text()
+	d.deadline = time.Now().Add(timeout)
 	return true
 }
 
 func (d *drain) cancel() (was bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	was, d.id = d.id != "", ""
+	was = d.id != ""
+	d.id = ""
 	return was
 }
 
@@ -111,7 +113,8 @@ func (d *drain) receive(r route, q wire.Question) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.askers == nil {
-		d.askers, d.emptied = map[route]Asker{}, map[service]string{}
+		d.askers = map[route]Asker{}
+		d.emptied = map[service]string{}
 	}
 	if q.Drain != nil && q.Drain.Connections == 0 && len(q.Drain.Kept) == 0 {
 		for _, vip := range q.Drain.Forwards {

@@ -41,7 +41,8 @@ func TestDrainCopies(t *testing.T) {
 }
 
 func TestCopiesAfterTheMasterHasLeft(t *testing.T) {
-	web, master := netip.MustParseAddr("192.0.2.100"), route{"master", "192.0.2.11"}
+	web := netip.MustParseAddr("192.0.2.100")
+	master := route{"master", "192.0.2.11"}
 	for open, want := range map[int]int{0: 0, 1: 5} {
 		d := drain{id: "this"}
 		d.receive(route{"backup", master.to}, wire.Question{Drain: &wire.DrainProgress{ID: "this", Connections: 5, Copies: map[netip.Addr]int{web: 5}}})

@@ -95,7 +95,8 @@ func (r *draft) addQuietPorts(wanted []uint16, loud []netip.AddrPort, quiet func
 }
 
 func (r *draft) addUsage(u *status.Usage, err error) {
-	if r.Usage = u; err != nil {
+	r.Usage = u
+	if err != nil {
 		r.failed("directors", "read the load: "+err.Error())
 	} else if u != nil && u.Memory() >= fullMemory {
 		r.fault(status.MemoryLow, "", status.Values{"percent": fmt.Sprintf("%.0f", 100*u.Memory())})
@@ -126,7 +127,8 @@ func (r *draft) addAgent(now time.Time, s daemon.Snapshot) {
 		}
 		switch s := part.Status.(type) {
 		case realserver.PartState:
-			if r.Repairs = s.Healed; now.Sub(s.Last) < repairShown {
+			r.Repairs = s.Healed
+			if now.Sub(s.Last) < repairShown {
 				r.fault(status.SettingsDrifted, "", status.Values{"reason": strings.Join(s.Found, "; ")})
 			}
 		case wire.FilesStatus:
@@ -195,7 +197,8 @@ func (r *draft) addDatabase(s *wire.DatabaseStatus) {
 		if code == status.DatabaseStopped && s.Failover != nil && s.Failover.Reason != "" {
 			values["waits"] = s.Failover.Reason
 		}
-		if at := slices.IndexFunc(s.Servers, func(m wire.DatabaseServer) bool { return m.Name == p.Server }); at >= 0 && s.Servers[at].Address.IsValid() {
+		at := slices.IndexFunc(s.Servers, func(m wire.DatabaseServer) bool { return m.Name == p.Server })
+		if at >= 0 && s.Servers[at].Address.IsValid() {
 			values["address"] = s.Servers[at].Address.String()
 		}
 		r.fault(code, p.Server+" "+p.Kind, values)

@@ -126,7 +126,8 @@ func (p *part) report(name string, q wire.Question) *wire.Report {
 	r := &draft{ID: p.id, Name: name}
 	s := p.host.Snapshot()
 	p.mu.Lock()
-	cgroups, writable := p.settings.cgroups, p.settings.writable
+	cgroups := p.settings.cgroups
+	writable := p.settings.writable
 	p.mu.Unlock()
 	r.addUsage(p.meter.Read(cgroups))
 	r.addLeaks(&p.leaks, append(q.VIPs, ownVIPs(s)...))
@@ -139,7 +140,8 @@ func (p *part) report(name string, q wire.Question) *wire.Report {
 	}
 	r.Orders = m.Offer()
 	r.Orders.Records = p.orders.Records()
-	r.DrainID, r.KeepsRoles = p.drain.current(), p.keepsRoles.Load()
+	r.DrainID = p.drain.current()
+	r.KeepsRoles = p.keepsRoles.Load()
 	if len(writable) > 0 {
 		r.addUnwritable(p.unwritable.read(writableEvery, func() []status.Values { return unwritable(writable) }))
 	}

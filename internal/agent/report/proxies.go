@@ -20,7 +20,8 @@ const (
 func (p *part) watchProxies(ctx context.Context) {
 	places := proxy.Places{Getenv: os.Getenv, UID: os.Geteuid()}
 	for pause := time.Duration(0); sleep.For(ctx, pause) == nil; pause = proxyInterval {
-		if summaries := proxy.Summaries(ctx, places.Find()); ctx.Err() == nil {
+		summaries := proxy.Summaries(ctx, places.Find())
+		if ctx.Err() == nil {
 			p.proxies.Store(&summaries)
 		}
 	}

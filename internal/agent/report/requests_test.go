@@ -41,7 +41,8 @@ func TestCheckupHandler(t *testing.T) {
 		`{`: "expected services in JSON",
 	} {
 		w := httptest.NewRecorder()
-		if handler(w, httptest.NewRequest(http.MethodPost, wire.CheckupPath, strings.NewReader(body))); strings.TrimSpace(w.Body.String()) != want {
+		handler(w, httptest.NewRequest(http.MethodPost, wire.CheckupPath, strings.NewReader(body)))
+		if strings.TrimSpace(w.Body.String()) != want {
 			t.Errorf("%s: got %s, want %s", body, w.Body, want)
 		}
 	}

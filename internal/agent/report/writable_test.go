@@ -28,10 +28,12 @@ func TestUnwritableFolderAsksForADrain(t *testing.T) {
 	folder := t.TempDir()
 	for before, want := range map[string]string{"": "unwritable", "by hand": "by hand"} {
 		r := &draft{DrainID: before}
-		if r.addUnwritable(unwritable([]string{folder})); r.DrainID != before {
+		r.addUnwritable(unwritable([]string{folder}))
+		if r.DrainID != before {
 			t.Errorf("a good folder gives the drain %q", r.DrainID)
 		}
-		if r.addUnwritable(unwritable([]string{folder + "/gone"})); r.DrainID != want || len(r.Faults) != 1 {
+		r.addUnwritable(unwritable([]string{folder + "/gone"}))
+		if r.DrainID != want || len(r.Faults) != 1 {
 			t.Errorf("got the drain %q and %v, want %q and a fault", r.DrainID, r.Faults, want)
 		}
 	}

@@ -89,7 +89,8 @@ func (n *Notes) Add(format string, values ...any) { *n = append(*n, fmt.Sprintf(
 // AddSome appends the first five of the given lines as notes. If there are more, it adds a note that says how many.
 func (n *Notes) AddSome(lines []string) {
 	const shown = 5
-	if *n = append(*n, lines[:min(len(lines), shown)]...); len(lines) > shown {
+	*n = append(*n, lines[:min(len(lines), shown)]...)
+	if len(lines) > shown {
 		n.Add("and %d more like that", len(lines)-shown)
 	}
 }

@@ -32,7 +32,8 @@ func (list Unused) Explain(name string) string {
 	if i < 0 {
 		return ""
 	}
-	u, director := list[i], "the director"
+	u := list[i]
+	director := "the director"
 	if u.Director != "" {
 		director = u.Director
 	}
@@ -64,7 +65,8 @@ func (list Unused) Target(s *DatabaseStatus, to string) (string, error) {
 		if err := list.Check(server.Name); err != nil {
 			refusal = err
 		} else if to == "" || behind < least {
-			to, least = server.Name, behind
+			to = server.Name
+			least = behind
 		}
 	}
 	if refusal == nil || to == "" {

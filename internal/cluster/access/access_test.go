@@ -53,7 +53,8 @@ func newSite(t *testing.T) *site {
 		s.ids[role] = s.Add(role, cluster.Role(role)).Self().ID
 	}
 	s.Change(func(r *cluster.Roster) { r.Machines[4].Voter = true })
-	s.policy, s.values = New(s.Director()), map[string]*mvccpb.KeyValue{}
+	s.policy = New(s.Director())
+	s.values = map[string]*mvccpb.KeyValue{}
 	return s
 }
 
@@ -136,7 +137,8 @@ func TestKeysByRole(t *testing.T) {
 	s := newSite(t)
 	for prefix, roles := range map[string]string{"member/present/": all, "mariadb/g/vote/": all, "discover/": "server database proxy", "secret/a.key/": "database proxy"} {
 		for _, role := range strings.Fields(all)[1:] {
-			key, want := prefix+s.ids[role], "director"
+			key := prefix + s.ids[role]
+			want := "director"
 			if strings.Contains(roles, role) {
 				want += " " + role
 			}
@@ -172,7 +174,8 @@ func TestLeasesHaveOwners(t *testing.T) {
 	s.values[key] = &mvccpb.KeyValue{Lease: s.lease("server"), ModRevision: 7}
 	s.allows("director server", del(key, ""), put(key, 1), when(key, 7, del(key, "")), when("lock/b/1", 0, del(key, "")))
 	guess := when(key, 8, del(key, ""))
-	if s.allows(all, guess); len(guess.Compare) < 2 || guess.Compare[1].GetModRevision() != 7 {
+	s.allows(all, guess)
+	if len(guess.Compare) < 2 || guess.Compare[1].GetModRevision() != 7 {
 		t.Errorf("%v could delete a value that was not checked", guess)
 	}
 	s.err = store.ErrUnavailable

@@ -82,7 +82,8 @@ func (q *quota) charge(ctx context.Context, data voter.Data, request int, stored
 		if growth > 0 && q.total >= maxStored {
 			return errQuota
 		}
-		q.items[i], q.total = u, q.total+growth
+		q.items[i] = u
+		q.total = q.total + growth
 	}
 	return nil
 }
@@ -90,7 +91,8 @@ func (q *quota) charge(ctx context.Context, data voter.Data, request int, stored
 // prune forgets the items that etcd no longer has.
 func (q *quota) prune(ctx context.Context, data voter.Data) {
 	keys, leases, err := data.Contents(ctx)
-	if q.pruned = time.Now(); err != nil {
+	q.pruned = time.Now()
+	if err != nil {
 		return
 	}
 	for i, u := range q.items {

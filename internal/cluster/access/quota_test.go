@@ -16,7 +16,9 @@ import (
 func TestMemberCannotFillEtcd(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const others = "director database proxy witness"
-		s, begin, n := newSite(t), time.Now(), 0
+		s := newSite(t)
+		begin := time.Now()
+		n := 0
 		for ; n < 100; n++ {
 			key := fmt.Sprint("lock/a/", n)
 			if s.policy.Check(t.Context(), s.ids["server"], s, put(key, 1, make([]byte, 128<<10-len(key)-overhead)...)) != nil {
@@ -50,7 +52,8 @@ func TestQuotaForgetsOnlyWhatIsGone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := quota{total: 7, items: map[item]usage{{lease: 1}: {size: 1}, {lease: 2}: {size: 2}, {key: "new"}: {4, time.Now()}}}
 		q.prune(t.Context(), &fakeData{err: store.ErrUnavailable})
-		if q.prune(t.Context(), &fakeData{leases: map[int64]bool{1: true}}); q.total != 5 || len(q.items) != 2 {
+		q.prune(t.Context(), &fakeData{leases: map[int64]bool{1: true}})
+		if q.total != 5 || len(q.items) != 2 {
 			t.Errorf("got %d bytes in %v, want lease 1 and the new key", q.total, q.items)
 		}
 	})

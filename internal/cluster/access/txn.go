@@ -70,11 +70,15 @@ func (c caller) writesOf(t *pb.TxnRequest) (writes []write, err error) {
 		}
 	}
 	for _, op := range t.GetSuccess() {
-		switch read, put, remove := op.GetRequestRange(), op.GetRequestPut(), op.GetRequestDeleteRange(); {
+		read := op.GetRequestRange()
+		put := op.GetRequestPut()
+		remove := op.GetRequestDeleteRange()
+		switch {
 		case read != nil:
 			err = c.checkRead(read.GetKey(), read.GetRangeEnd())
 		case put != nil && !put.GetIgnoreLease() && !put.GetIgnoreValue():
-			writes, err = append(writes, write{string(put.GetKey()), put}), c.checkLease(put.GetLease())
+			writes = append(writes, write{string(put.GetKey()), put})
+			err = c.checkLease(put.GetLease())
 		case remove != nil && len(remove.GetRangeEnd()) == 0:
 			writes = append(writes, write{key: string(remove.GetKey())})
 		default:

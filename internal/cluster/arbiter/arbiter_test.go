@@ -28,12 +28,15 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	c, s := clustertest.New(t), &site{T: t, stop: make([]func(), 3)}
+	c := clustertest.New(t)
+	s := &site{T: t, stop: make([]func(), 3)}
 	for i, role := range []cluster.Role{cluster.Director, cluster.Director, cluster.Witness} {
 		a := c.Add(fmt.Sprint("arbiter", i), role)
-		s.arbiters, s.ids = append(s.arbiters, a), append(s.ids, a.Self().ID)
+		s.arbiters = append(s.arbiters, a)
+		s.ids = append(s.ids, a.Self().ID)
 	}
-	s.primary, s.replica = NewGroup(c.Add("db1", cluster.Server), "secret"), NewGroup(c.Add("db2", cluster.Server), "secret")
+	s.primary = NewGroup(c.Add("db1", cluster.Server), "secret")
+	s.replica = NewGroup(c.Add("db2", cluster.Server), "secret")
 	s.web = c.Add("web", cluster.Server)
 	synctest.Wait()
 	for i := range s.arbiters {
@@ -144,18 +147,22 @@ func TestNoOrderOfMotionsCarriesBothOutcomes(t *testing.T) {
 	for seed := range uint64(2000) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		ids := []string{"a", "b", "c", "d", "e"}[:1+random.IntN(5)]
-		last, ever := map[string]Motion{}, map[Motion]map[string]Motion{}
+		last := map[string]Motion{}
+		ever := map[Motion]map[string]Motion{}
 		for range 20 {
 			id := ids[random.IntN(len(ids))]
 			m := last[id].after(Motion{Term{1 + random.Uint64N(2), random.Uint64N(2)}, []Outcome{Open, Alone, Replace}[random.IntN(3)]})
 			if ever[m] == nil {
 				ever[m] = map[string]Motion{}
 			}
-			last[id], ever[m][id] = m, m
+			last[id] = m
+			ever[m][id] = m
 		}
 		for m, votes := range ever {
-			if other := (Motion{m.Term, Replace}); m.Outcome == Alone && (Tally{Votes: votes}).Carried(m, ids) {
-				if carried++; (Tally{Votes: ever[other]}).Carried(other, ids) {
+			other := (Motion{m.Term, Replace})
+			if m.Outcome == Alone && (Tally{Votes: votes}).Carried(m, ids) {
+				carried++
+				if (Tally{Votes: ever[other]}).Carried(other, ids) {
 					t.Fatalf("seed %d: %v has both outcomes", seed, m.Term)
 				}
 			}

@@ -111,7 +111,8 @@ func (g *Group) propose(ctx context.Context, m Motion, allowed func(Tally) error
 		if err := allowed(Tally{Motion: last}); err != nil || last.after(m) == last {
 			return err
 		}
-		if _, err = store.Put(ctx, g.session.Store(), key, g.sign(m), v.Version); !errors.Is(err, store.ErrChanged) {
+		_, err = store.Put(ctx, g.session.Store(), key, g.sign(m), v.Version)
+		if !errors.Is(err, store.ErrChanged) {
 			return unavailable(err)
 		}
 	}

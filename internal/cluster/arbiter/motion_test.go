@@ -44,10 +44,12 @@ func TestTally(t *testing.T) {
 
 func TestMalformedValuesDoNotCount(t *testing.T) {
 	session := clustertest.New(t).Director()
-	g, m := NewGroup(session, "secret"), Motion{first, Alone}
+	g := NewGroup(session, "secret")
+	m := Motion{first, Alone}
 	signed := func(text []byte) []byte { return append(ed25519.Sign(g.key, text), text...) }
 	long := append(encode(m), bytes.Repeat([]byte(" "), longestValue)...)
-	motion, ballot := g.prefix+motionKey, g.prefix+voteKey+session.Self().ID
+	motion := g.prefix + motionKey
+	ballot := g.prefix + voteKey + session.Self().ID
 	for _, row := range []struct {
 		name, key string
 		data      []byte

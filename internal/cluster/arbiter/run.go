@@ -83,7 +83,8 @@ func serve(ctx context.Context, session *cluster.Session, path string) error {
 
 // hear returns the votes after the motions in s.
 func (v votes) hear(session *cluster.Session, s store.State) votes {
-	next, added := votes{votesVersion, maps.Clone(v.Groups)}, map[string]int{}
+	next := votes{votesVersion, maps.Clone(v.Groups)}
+	added := map[string]int{}
 	for _, last := range v.Groups {
 		added[last.AddedBy]++
 	}

@@ -41,7 +41,8 @@ func censusOf(machines string) *Census {
 		}
 		h := etcd.Health{Endpoint: m.EtcdAddress().String(), Err: errors.New("refused")}
 		if !has("-") {
-			c.Seen.Present[m.ID], h.Err = p, nil
+			c.Seen.Present[m.ID] = p
+			h.Err = nil
 		}
 		if m.Voter && !has("_") {
 			c.Members = append(c.Members, etcd.Member{ID: uint64(i + 1), Address: m.EtcdAddress(), Learner: has("?")})
@@ -66,9 +67,11 @@ func settle(t *testing.T, c *Census) string {
 		case AddLearner:
 			c.Members = append(c.Members, etcd.Member{ID: id, Address: step.Machine.EtcdAddress(), Learner: true})
 		case Promote:
-			c.Members[member].Learner, changes = false, append(changes, "+"+step.Machine.ID)
+			c.Members[member].Learner = false
+			changes = append(changes, "+"+step.Machine.ID)
 		case Unseat:
-			c.Members, changes = slices.Delete(c.Members, member, member+1), append(changes, "-"+step.Machine.ID)
+			c.Members = slices.Delete(c.Members, member, member+1)
+			changes = append(changes, "-"+step.Machine.ID)
 		}
 	}
 	t.Fatalf("the voters never settle: %v", changes)
@@ -135,7 +138,9 @@ func TestReport(t *testing.T) {
 		{"paused", "d1*", func(c *Census) { c.Roster.Paused = true }, status.Warning, []string{"The cluster is paused"}},
 		{
 			"an outside etcd is full", "d1*", func(c *Census) {
-				c.Roster.Endpoints, c.Health[0].HasLeader, c.Health[0].Alarms = []string{"192.0.2.9:2379"}, true, []string{"NOSPACE"}
+				c.Roster.Endpoints = []string{"192.0.2.9:2379"}
+				c.Health[0].HasLeader = true
+				c.Health[0].Alarms = []string{"NOSPACE"}
 			},
 			status.Warning,
 			[]string{"Your etcd has raised an alarm"},

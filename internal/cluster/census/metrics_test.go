@@ -18,8 +18,11 @@ func (collector) Describe(out chan<- *prometheus.Desc)   { Describe(out) }
 func (c collector) Collect(out chan<- prometheus.Metric) { Collect(status.Cluster(c), out) }
 
 func TestMetrics(t *testing.T) {
-	healthy, lost := censusOf("d1* d2* s1*- s2*? s3-"), censusOf("d1* d2*- s1*-")
-	healthy.Health[0].Leader, lost.Err, lost.Roster.Paused = true, store.ErrUnavailable, true
+	healthy := censusOf("d1* d2* s1*- s2*? s3-")
+	lost := censusOf("d1* d2*- s1*-")
+	healthy.Health[0].Leader = true
+	lost.Err = store.ErrUnavailable
+	lost.Roster.Paused = true
 	const expiry = "certificate_expiry_timestamp_seconds"
 	end := float64(now.AddDate(0, 0, 25).Unix())
 	type values = map[string][]float64 // in the order of the machines
@@ -32,7 +35,8 @@ func TestMetrics(t *testing.T) {
 		{"a quorum", healthy.Report(now), values{"quorum": {1}, "paused": {0}, "voter_up": {1, 1, 0, 0}, "member_present": {1, 1, 0, 1, 0}, expiry: {end, end, end}}},
 		{"no quorum", lost.Report(now), values{"quorum": {0}, "paused": {1}, "voter_up": {1, 0, 0}, expiry: {end}}},
 	} {
-		registry, got := prometheus.NewPedanticRegistry(), values{}
+		registry := prometheus.NewPedanticRegistry()
+		got := values{}
 		registry.MustRegister(collector(row.report))
 		families, err := registry.Gather()
 		must.NoError(t, err)

@@ -37,7 +37,8 @@ func Present(s *cluster.Session, state store.State) map[string]Presence {
 			continue
 		}
 		var p Presence
-		if by, data, err := s.Verify(v.Key, v.Data); err == nil && by.ID == m.ID && json.Unmarshal(data, &p) == nil && p.Lease == v.Lease {
+		by, data, err := s.Verify(v.Key, v.Data)
+		if err == nil && by.ID == m.ID && json.Unmarshal(data, &p) == nil && p.Lease == v.Lease {
 			present[m.ID] = p
 		}
 	}

@@ -18,12 +18,14 @@ import (
 func TestPresenceNeedsItsMachineAndLease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, rs1 := c.Director(), c.Add("rs1", cluster.Server)
+		d1 := c.Director()
+		rs1 := c.Add("rs1", cluster.Server)
 		c.Change(func(r *cluster.Roster) { r.Endpoints = []string{"192.0.2.9:2379"} }) // so Read needs only the store
 		lease, err := rs1.Store().Grant(t.Context(), time.Minute)
 		must.NoError(t, err)
 		defer lease.Detach()
-		id, key := lease.ID(), Prefix+rs1.Self().ID
+		id := lease.ID()
+		key := Prefix + rs1.Self().ID
 		for _, row := range []struct {
 			name     string
 			signer   *cluster.Session

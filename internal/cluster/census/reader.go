@@ -44,9 +44,11 @@ func (r *Reader) Presences() store.State {
 func (r *Reader) Read(ctx context.Context) (c Census, err error) {
 	s := r.session
 	_, unreadable := s.Stored("roster")
-	if last := r.members.Load(); last != nil && r.Presences().Err == nil && unreadable == nil && s.Faults()["roster"] == nil {
+	last := r.members.Load()
+	if last != nil && r.Presences().Err == nil && unreadable == nil && s.Faults()["roster"] == nil {
 		// Either request proves a quorum.
-		if c.Roster = s.Roster(); len(c.Roster.Endpoints) == 0 {
+		c.Roster = s.Roster()
+		if len(c.Roster.Endpoints) == 0 {
 			c.Members, err = s.Etcd().Members(ctx)
 		} else {
 			_, err = s.Store().Get(ctx, Prefix)
@@ -59,7 +61,8 @@ func (r *Reader) Read(ctx context.Context) (c Census, err error) {
 			return c, nil
 		}
 	}
-	if c, err = Read(ctx, s); err == nil {
+	c, err = Read(ctx, s)
+	if err == nil {
 		r.members.Store(new(slices.Clone(c.Members)))
 	}
 	return c, err

@@ -28,7 +28,8 @@ func (c *listCounter) List(ctx context.Context, prefix string) (store.State, err
 func TestReaderFollowsWatches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, rs1 := c.Director(), c.Add("rs1", cluster.Server)
+		d1 := c.Director()
+		rs1 := c.Add("rs1", cluster.Server)
 		c.Change(func(r *cluster.Roster) { r.Endpoints = []string{"192.0.2.9:2379"} })
 		counter := &listCounter{Store: c.Server.Client()}
 		s, err := cluster.OpenOn(d1.Folder(), counter)

@@ -39,7 +39,12 @@ type reporter struct {
 func (c *Census) Report(now time.Time) status.Cluster {
 	r := &reporter{Census: c, now: now, problems: []status.Problem{}}
 	s := NotJoined()
-	s.Joined, s.Self, s.Quorum, s.AsOf, s.Paused, s.Endpoints = true, c.Self, c.Err == nil, c.Seen.At, c.Roster.Paused, c.Roster.Endpoints
+	s.Joined = true
+	s.Self = c.Self
+	s.Quorum = c.Err == nil
+	s.AsOf = c.Seen.At
+	s.Paused = c.Roster.Paused
+	s.Endpoints = c.Roster.Endpoints
 	for _, m := range c.Roster.Machines {
 		s.Members = append(s.Members, r.member(m))
 	}
@@ -58,7 +63,9 @@ func (c *Census) Report(now time.Time) status.Cluster {
 	}
 	r.self()
 	slices.SortStableFunc(r.problems, problem.Compare)
-	if s.Level, s.Problems = status.OK, r.problems; len(s.Problems) > 0 {
+	s.Level = status.OK
+	s.Problems = r.problems
+	if len(s.Problems) > 0 {
 		s.Level = s.Problems[0].Level
 	}
 	return s
@@ -93,7 +100,8 @@ func (r *reporter) director() string {
 			rank = 1
 		}
 		if m.Has(cluster.Director) && rank > best {
-			name, best = m.Name, rank
+			name = m.Name
+			best = rank
 		}
 	}
 	return name
@@ -167,7 +175,8 @@ func (r *reporter) vote(m cluster.Machine) status.Vote {
 }
 
 func (r *reporter) etcd() {
-	outside, answering := len(r.Roster.Endpoints) > 0, 0
+	outside := len(r.Roster.Endpoints) > 0
+	answering := 0
 	var alarm string
 	for _, h := range r.Health {
 		if h.Err == nil {

@@ -40,8 +40,12 @@ func TestReasons(t *testing.T) {
 		},
 	} {
 		c := censusOf("d1*")
-		row.health.Endpoint, c.Roster.Machines[0].Voter = c.Health[0].Endpoint, row.endpoints == nil
-		c.Roster.Endpoints, c.Health[0], c.Faults, c.Err = row.endpoints, row.health, row.faults, row.err
+		row.health.Endpoint = c.Health[0].Endpoint
+		c.Roster.Machines[0].Voter = row.endpoints == nil
+		c.Roster.Endpoints = row.endpoints
+		c.Health[0] = row.health
+		c.Faults = row.faults
+		c.Err = row.err
 		if row.err != nil {
 			c.Members = nil // as in Take
 		}

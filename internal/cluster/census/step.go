@@ -44,7 +44,8 @@ func (c *Census) Next() Step {
 		}
 		m := c.Roster.Machines[i]
 		// etcd takes one learner at a time, so one that is not coming must not hold the place.
-		if p, present := c.Seen.Present[m.ID]; p.LostSeat == seat.ID || (seat.Learner && (!present || !wanted(m))) {
+		p, present := c.Seen.Present[m.ID]
+		if p.LostSeat == seat.ID || (seat.Learner && (!present || !wanted(m))) {
 			return Step{Unseat, m, seat.ID}
 		}
 	}
@@ -58,7 +59,8 @@ func (c *Census) Next() Step {
 		}
 	}
 	for _, m := range want {
-		if _, seated := c.Seat(m); !m.Voter {
+		_, seated := c.Seat(m)
+		if !m.Voter {
 			return Step{Action: Appoint, Machine: m}
 		} else if !seated {
 			return Step{Action: AddLearner, Machine: m}
@@ -71,7 +73,8 @@ func (c *Census) Next() Step {
 func (c *Census) surplus(want []cluster.Machine, wanted func(cluster.Machine) bool) (step Step) {
 	for _, m := range c.Roster.Machines {
 		if seat, seated := c.Seat(m); seated && !wanted(m) {
-			if step = (Step{Unseat, m, seat.ID}); !c.present(m) {
+			step = (Step{Unseat, m, seat.ID})
+			if !c.present(m) {
 				return step
 			}
 		}

@@ -48,7 +48,8 @@ func (s Seen) Save(folder string) error {
 
 // lastSeen returns what Save has kept, or nothing.
 func lastSeen(folder string) (s Seen) {
-	if data, err := os.ReadFile(filepath.Join(folder, seenFile)); err != nil || json.Unmarshal(data, &s) != nil {
+	data, err := os.ReadFile(filepath.Join(folder, seenFile))
+	if err != nil || json.Unmarshal(data, &s) != nil {
 		return Seen{}
 	}
 	return s
@@ -68,7 +69,8 @@ func (r *Reader) Take(ctx context.Context) Census {
 	if err != nil {
 		c = Census{Self: s.Self().ID, Roster: s.Roster(), Seen: lastSeen(s.Folder()), Err: err}
 	}
-	c.Health, c.Faults = health, s.Faults()
+	c.Health = health
+	c.Faults = s.Faults()
 	c.Elsewhere = errors.Is(s.CheckAddress(), cluster.ErrElsewhere)
 	if err != nil && s.Self().Voter {
 		c.Disk = voter.CheckDisk(cluster.EtcdFolder(s.Folder(), c.Roster.Generation))
@@ -88,7 +90,8 @@ func Read(ctx context.Context, s *cluster.Session) (c Census, err error) {
 	}
 	c.Roster = s.Roster()
 	state, err := s.Store().List(ctx, Prefix)
-	c.Self, c.Seen = s.Self().ID, Seen{At: time.Now(), Present: Present(s, state)}
+	c.Self = s.Self().ID
+	c.Seen = Seen{At: time.Now(), Present: Present(s, state)}
 	return c, err
 }
 

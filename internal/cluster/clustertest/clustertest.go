@@ -45,7 +45,9 @@ func (c *Cluster) AddAt(name string, address netip.Addr, roles ...cluster.Role) 
 
 func (c *Cluster) join(name string, address netip.Addr, roles []cluster.Role) *cluster.Session {
 	c.t.Helper()
-	ctx, folder, at := context.Background(), c.t.TempDir(), netip.AddrPortFrom(address, 7420)
+	ctx := context.Background()
+	folder := c.t.TempDir()
+	at := netip.AddrPortFrom(address, 7420)
 	if len(c.admins) == 0 {
 		c.must(cluster.Init(folder, cluster.Machine{Name: name, Address: at, Roles: roles}, nil))
 	} else {
@@ -104,7 +106,8 @@ func (c *Cluster) Change(change func(*cluster.Roster)) {
 func (c *Cluster) spread(from *cluster.Session) {
 	c.t.Helper()
 	for _, s := range c.sessions {
-		if err := s.AcceptRoster(from.SignedRoster()); s.Err() == nil {
+		err := s.AcceptRoster(from.SignedRoster())
+		if s.Err() == nil {
 			c.must(err)
 		}
 	}

@@ -70,11 +70,13 @@ func (c *Client) Acquire(ctx context.Context, r Request) (Lock, error) {
 	l := &remote{lost: make(chan struct{}), hangUp: hangUp}
 	body, err := c.agent.Open(open, http.MethodPost, route+"?"+query.Encode(), nil)
 	if err == nil {
-		l.body, l.lines = body, json.NewDecoder(body)
+		l.body = body
+		l.lines = json.NewDecoder(body)
 		l.token, err = l.next()
 	}
 	if err != nil {
-		if hangUp(err); body != nil {
+		hangUp(err)
+		if body != nil {
 			body.Close()
 		}
 		return nil, classify(context.Cause(open))

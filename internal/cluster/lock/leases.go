@@ -76,5 +76,6 @@ func (p *leasePool) close() {
 		i.drop.Stop()
 		i.lease.Detach()
 	}
-	p.idle, p.closed = nil, true
+	p.idle = nil
+	p.closed = true
 }

@@ -79,7 +79,8 @@ func (l *limiter) admit(conn net.Conn) *caller {
 			name: sync.OnceValue(func() string { return UserName(int(peer.Uid)) }), rate: rate.NewLimiter(rate.Limit(limits.Rate), limits.Rate),
 		}
 	}
-	c.pid, c.account = int(peer.Pid), l.users[peer.Uid]
+	c.pid = int(peer.Pid)
+	c.account = l.users[peer.Uid]
 	if c.account.connections >= limits.Locks+spareConnections {
 		return nil
 	}
@@ -154,7 +155,8 @@ func (c *caller) owner(program string) Owner {
 func limited(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := callerOf(r.Context())
-		limits, a := c.limiter.limits(), c.account
+		limits := c.limiter.limits()
+		a := c.account
 		a.rate.SetLimit(rate.Limit(limits.Rate))
 		a.rate.SetBurst(limits.Rate)
 		locks := 0

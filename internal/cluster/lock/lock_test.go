@@ -69,7 +69,8 @@ func TestWaiterOutlastsLostQuorum(t *testing.T) {
 
 // serve returns the socket of a server on a new store.
 func serve(ctx context.Context, t *testing.T, limits Limits) (string, store.Store) {
-	s, socket := memory.New().Client(), filepath.Join(t.TempDir(), "s")
+	s := memory.New().Client()
+	socket := filepath.Join(t.TempDir(), "s")
 	l, err := net.Listen("unix", socket)
 	must.NoError(t, err)
 	m := newManager(t, s, "web1")
@@ -85,7 +86,8 @@ func TestSocket(t *testing.T) {
 	if left := time.Until(first.Until()); left <= 0 || left > TTL {
 		t.Errorf("the lock is held for %v", left)
 	}
-	if all, _ := s.List(t.Context(), ""); len(all.Values) != 1 || !strings.HasPrefix(all.Values[0].Key, "lock/..%2Fmariadb%2F") {
+	all, _ := s.List(t.Context(), "")
+	if len(all.Values) != 1 || !strings.HasPrefix(all.Values[0].Key, "lock/..%2Fmariadb%2F") {
 		t.Errorf("the store has %+v", all.Values)
 	}
 	if _, err := c.Acquire(t.Context(), Request{Name: name, Shared: true}); !errors.Is(err, ErrBusy) {
@@ -98,7 +100,8 @@ func TestSocket(t *testing.T) {
 	}()
 	var holders []Holder
 	must.Eventually(t, "one waits", func() bool { holders, _ = c.List(t.Context()); return len(holders) == 2 })
-	if h := holders[0]; h.Name != name || h.User != UserName(os.Getuid()) || h.PID != os.Getpid() || h.Program != "php" || !holders[1].Waiting {
+	h := holders[0]
+	if h.Name != name || h.User != UserName(os.Getuid()) || h.PID != os.Getpid() || h.Program != "php" || !holders[1].Waiting {
 		t.Errorf("listed %+v", holders)
 	}
 	if _, err := c.Acquire(t.Context(), Request{Name: "third"}); !errors.Is(err, ErrLimit) {
@@ -120,7 +123,8 @@ func TestBadRequests(t *testing.T) {
 		fmt.Fprintf(conn, "POST /v1/locks?%s HTTP/1.0\r\n\r\n", query)
 		response, err := http.ReadResponse(bufio.NewReader(conn), nil)
 		must.NoError(t, err)
-		if conn.Close(); response.StatusCode != http.StatusBadRequest {
+		conn.Close()
+		if response.StatusCode != http.StatusBadRequest {
 			t.Errorf("%q: %s", query, response.Status)
 		}
 	}

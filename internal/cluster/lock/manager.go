@@ -40,7 +40,8 @@ func (m *Manager) Acquire(ctx context.Context, r Request) (Lock, error) {
 	if err := CheckName(r.Name); err != nil {
 		return nil, err
 	}
-	r.Owner.Machine, r.Owner.Since = m.machine, time.Now()
+	r.Owner.Machine = m.machine
+	r.Owner.Since = time.Now()
 	if r.Wait != 0 {
 		l, err := m.await(ctx, r)
 		if err == nil || ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
@@ -76,9 +77,11 @@ func (m *Manager) await(ctx context.Context, r Request) (Lock, error) {
 			err = lost.Revoke(ctx)
 		}
 		if err == nil {
-			if lost, err = m.leases.take(ctx); err == nil {
+			lost, err = m.leases.take(ctx)
+			if err == nil {
 				var l Lock
-				if l, err = m.hold(ctx, lost, r, false); err == nil {
+				l, err = m.hold(ctx, lost, r, false)
+				if err == nil {
 					return l, nil
 				}
 			}

@@ -66,7 +66,8 @@ func (t *tree) makeFuse() error {
 	inherited, err := unix.FcntlInt(uintptr(ends[0]), unix.F_DUPFD, firstFreeFD)
 	if err == nil {
 		t.fuse[0] = os.NewFile(uintptr(inherited), "fuse")
-		if _, err = unix.FcntlInt(uintptr(inherited), unix.F_SETSIG, int(unix.SIGKILL)); err == nil {
+		_, err = unix.FcntlInt(uintptr(inherited), unix.F_SETSIG, int(unix.SIGKILL))
+		if err == nil {
 			_, err = unix.FcntlInt(uintptr(inherited), unix.F_SETFL, unix.O_ASYNC)
 		}
 	}

@@ -98,7 +98,8 @@ func Advance(ctx context.Context, s *cluster.Session, name string, from cluster.
 	if r.Rotation != from {
 		return cluster.ErrOvertaken
 	}
-	switch r.Rotation = from.Next(s.Roster()); r.Rotation.Step {
+	r.Rotation = from.Next(s.Roster())
+	switch r.Rotation.Step {
 	case cluster.Accept:
 		r.Other = []byte(k.fresh(string(r.Content)))
 	case cluster.Use:
@@ -120,7 +121,8 @@ func Derive(ctx context.Context, s *cluster.Session, name string) error {
 		old, errOld := decode(s.Read(ctx, prefix+k.name))
 		from, err := decode(s.Read(ctx, prefix+name))
 		text := DatabasePassword(string(from.Content), checker.RoleLogin) + "\n"
-		if err = errors.Join(errOld, err); err != nil || string(old.Content) == text {
+		err = errors.Join(errOld, err)
+		if err != nil || string(old.Content) == text {
 			return err
 		}
 		return k.publish(ctx, s, old, text)

@@ -16,8 +16,10 @@ import (
 func TestRotationSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const name, old = DatabaseSecret, databaseSecret
-		c, ctx := clustertest.New(t), t.Context()
-		d, db := c.Director(), add(t, c, "db1", cluster.Database, nil)
+		c := clustertest.New(t)
+		ctx := t.Context()
+		d := c.Director()
+		db := add(t, c, "db1", cluster.Database, nil)
 		away := add(t, c, "db2", cluster.Database, map[string]string{name: old, name + ".next": "the user's"})
 		want := func(got any, want ...any) {
 			t.Helper()

@@ -55,14 +55,17 @@ func (m machine) file(name string) string {
 
 func TestAdoptsAndSpreadsByRole(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, key := clustertest.New(t), trust.NewKey()
+		c := clustertest.New(t)
+		key := trust.NewKey()
 		d1 := add(t, c, "d1", cluster.Director, map[string]string{directorKey: key.Text()})
 		rs1 := add(t, c, "rs1", cluster.Database, map[string]string{"mariadb.secret": databaseSecret, "mariadb-check.secret": checkSecret})
 		d1.sync("sync.key written, director.key published")
 		rs1.sync("agent.key written, mariadb.secret only here, mariadb-check.secret only here")
 		d1.sync("sync.key same, director.key same, mariadb-check.secret written")
 
-		d2, rs2, witness := add(t, c, "d2", cluster.Director, nil), add(t, c, "rs2", cluster.Database, nil), add(t, c, "w", cluster.Witness, nil)
+		d2 := add(t, c, "d2", cluster.Director, nil)
+		rs2 := add(t, c, "rs2", cluster.Database, nil)
+		witness := add(t, c, "w", cluster.Witness, nil)
 		d2.sync("sync.key written, director.key written, mariadb-check.secret written")
 		c.Cut(rs2.Session, true)
 		rs2.sync("agent.key written, mariadb.secret written, mariadb-check.secret written")
@@ -92,7 +95,8 @@ func TestWebServerNeitherGetsNorChoosesDatabaseSecrets(t *testing.T) {
 			"backup.ssh": "-----BEGIN PRIVATE KEY-----\nx\n-----END PRIVATE KEY-----\n",
 		}
 		c := clustertest.New(t)
-		d1, web := add(t, c, "d1", cluster.Director, nil), add(t, c, "web", cluster.Server, map[string]string{"mariadb.secret": own})
+		d1 := add(t, c, "d1", cluster.Director, nil)
+		web := add(t, c, "web", cluster.Server, map[string]string{"mariadb.secret": own})
 		for name, text := range files {
 			must.NoError(t, kind{name: name}.offer(t.Context(), web.Session, text))
 		}
@@ -114,7 +118,8 @@ func TestWebServerNeitherGetsNorChoosesDatabaseSecrets(t *testing.T) {
 func TestServerPlantsNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		d1, rs1 := add(t, c, "d1", cluster.Director, nil), add(t, c, "rs1", cluster.Database, nil)
+		d1 := add(t, c, "d1", cluster.Director, nil)
+		rs1 := add(t, c, "rs1", cluster.Database, nil)
 		for name, text := range map[string]string{
 			"sync.key": checkSecret, directorKey: trust.NewKey().Text(), agentKey: trust.NewKey().ForAgents().Text(),
 			"proxy.key": trust.NewProxyKey().Text(), "mariadb-check.secret": "include /tmp/x\n", "../keepalived.conf": "x",
@@ -138,7 +143,9 @@ func TestServerPlantsNothing(t *testing.T) {
 
 func TestRotationSparesFilesThatDiffer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, key, other := clustertest.New(t), trust.NewKey(), trust.NewKey().ForAgents().Text()
+		c := clustertest.New(t)
+		key := trust.NewKey()
+		other := trust.NewKey().ForAgents().Text()
 		d1 := add(t, c, "d1", cluster.Director, map[string]string{directorKey: key.Text(), "sync.key": checkSecret})
 		rs1 := add(t, c, "rs1", cluster.Database, map[string]string{agentKey: key.ForAgents().Text(), "mariadb.secret": "short"})
 		rs2 := add(t, c, "rs2", cluster.Server, map[string]string{agentKey: other})
@@ -170,12 +177,14 @@ func TestSecretsAsEditorsLeaveThem(t *testing.T) {
 		const key = "-----BEGIN PRIVATE KEY-----\nx\n-----END PRIVATE KEY-----\n"
 		windows := func(text string) string { return "\ufeff" + strings.ReplaceAll(text, "\n", "\r\n") }
 		c := clustertest.New(t)
-		d1, db := add(t, c, "d1", cluster.Director, nil), add(t, c, "db", cluster.Database, map[string]string{"mariadb.secret": windows(databaseSecret)})
+		d1 := add(t, c, "d1", cluster.Director, nil)
+		db := add(t, c, "db", cluster.Database, map[string]string{"mariadb.secret": windows(databaseSecret)})
 		for name, text := range map[string]string{"backup.ssh": key, "mariadb.secret": databaseSecret} {
 			_, err := Set(t.Context(), d1.Session, name, windows(text))
 			must.NoError(t, err)
 		}
-		if db.sync("mariadb.secret same, backup.ssh written"); db.file("backup.ssh") != key {
+		db.sync("mariadb.secret same, backup.ssh written")
+		if db.file("backup.ssh") != key {
 			t.Errorf("got %q, want %q", db.file("backup.ssh"), key)
 		}
 		for _, text := range []string{key, "ssh-ed25519 AAAA root@db\n"} {

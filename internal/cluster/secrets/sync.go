@@ -51,10 +51,13 @@ func look(s *cluster.Session, k kind, dir string) local {
 	text, found, fileErr := readFile(l.Path)
 	r, err := k.stored(s)
 	text = k.plain(text)
-	l.text, l.record = text, r
-	switch err = cmp.Or(fileErr, err); {
+	l.text = text
+	l.record = r
+	err = cmp.Or(fileErr, err)
+	switch {
 	case err != nil:
-		l.Status, l.Err = Failed, err
+		l.Status = Failed
+		l.Err = err
 	case !r.exists() && !found:
 	case !r.exists():
 		l.Status = OnlyHere
@@ -65,7 +68,8 @@ func look(s *cluster.Session, k kind, dir string) local {
 	case slices.Contains(r.Earlier, fingerprint(text)):
 		l.Status = Outdated
 	default:
-		l.Status, l.Err = Differs, fmt.Errorf("%s differs from the cluster's: move it away to get that one, or publish it with drover cluster secrets set", l.Path)
+		l.Status = Differs
+		l.Err = fmt.Errorf("%s differs from the cluster's: move it away to get that one, or publish it with drover cluster secrets set", l.Path)
 	}
 	return l
 }
@@ -114,8 +118,10 @@ func Sync(ctx context.Context, s *cluster.Session, dir string) ([]State, error) 
 		if has(self, k.makers) && (l.Status == OnlyHere || l.Status == "" && k.always) {
 			attempt(func() error { return l.share(ctx, s, dir) })
 		}
-		if l.write(); l.Status == Same || l.Status == Written {
-			if l.Err = l.stage(); l.Err != nil {
+		l.write()
+		if l.Status == Same || l.Status == Written {
+			l.Err = l.stage()
+			if l.Err != nil {
 				l.Status = Failed
 			}
 		}
@@ -132,7 +138,8 @@ func (l *local) share(ctx context.Context, s *cluster.Session, dir string) error
 		l.text = l.kind.fresh("")
 	}
 	if err := l.kind.validate(l.text); err != nil {
-		l.Status, l.Err = Failed, fmt.Errorf("%s: %w", l.Path, err)
+		l.Status = Failed
+		l.Err = fmt.Errorf("%s: %w", l.Path, err)
 		return nil
 	}
 	if !s.Self().Has(cluster.Director) {
@@ -141,7 +148,8 @@ func (l *local) share(ctx context.Context, s *cluster.Session, dir string) error
 	if err := l.kind.publish(ctx, s, l.record, l.text); err != nil {
 		return err
 	}
-	if *l = look(s, l.kind, dir); l.Status == Same {
+	*l = look(s, l.kind, dir)
+	if l.Status == Same {
 		l.Status = Published
 	}
 	return nil
@@ -159,7 +167,9 @@ func (l *local) write() {
 	default:
 		return
 	}
-	if l.Status = Written; l.Err != nil {
-		l.Status, l.Err = Failed, fmt.Errorf("write %s: %w", l.Path, l.Err)
+	l.Status = Written
+	if l.Err != nil {
+		l.Status = Failed
+		l.Err = fmt.Errorf("write %s: %w", l.Path, l.Err)
 	}
 }

@@ -74,7 +74,8 @@ func Hold(ctx context.Context, s Store, lease *Lease, name string, o HoldOptions
 		return nil, err
 	}
 	held, end := context.WithCancel(lease.alive)
-	h.done, h.end = held.Done(), end
+	h.done = held.Done()
+	h.end = end
 	h.watch = sync.OnceFunc(func() {
 		go func() {
 			_ = s.Await(held, h.Key, h.Version)
@@ -96,12 +97,14 @@ func (h *Held) contend(ctx context.Context, name string, o HoldOptions) error {
 			if o.NoWait {
 				return &BusyError{name, queue[:place+1]}
 			}
-			if err = h.store.Await(ctx, h.Key, queue[place].Version); err == nil {
+			err = h.store.Await(ctx, h.Key, queue[place].Version)
+			if err == nil {
 				state, err = h.join(ctx, name, o)
 			}
 			continue
 		}
-		h.Token, h.Version = queue[place].Token, queue[place].Version
+		h.Token = queue[place].Token
+		h.Version = queue[place].Version
 		if !queue[place].Waiting {
 			return nil
 		}
@@ -109,7 +112,8 @@ func (h *Held) contend(ctx context.Context, name string, o HoldOptions) error {
 			return &BusyError{name, queue[:place]}
 		}
 		ahead := blocker(queue, place)
-		if err = h.store.Await(ctx, ahead.Key, ahead.Version); err == nil {
+		err = h.store.Await(ctx, ahead.Key, ahead.Version)
+		if err == nil {
 			state, err = insist(ctx, true, func() (State, error) { return h.store.List(ctx, name+"/") })
 		}
 	}

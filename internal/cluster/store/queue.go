@@ -39,7 +39,9 @@ func Holders(s State) []Holder {
 	}
 	slices.SortStableFunc(all, func(a, b Holder) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Token, b.Token)) })
 	for i := 1; i < len(all); i++ {
-		if h, before := &all[i], all[i-1]; h.Name == before.Name {
+		h := &all[i]
+		before := all[i-1]
+		if h.Name == before.Name {
 			h.Waiting = before.Waiting || !before.Shared || !h.Shared
 		}
 	}

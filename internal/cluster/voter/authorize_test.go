@@ -24,13 +24,15 @@ import (
 
 func TestEveryCallIsAuthorized(t *testing.T) {
 	t.Parallel()
-	s, ctx := newSite(t), t.Context()
+	s := newSite(t)
+	ctx := t.Context()
 	var answer atomic.Pointer[error]
 	var seen atomic.Value
 	answer.Store(new(error))
 	o := s.options()
 	o.Authorize = func(_ context.Context, cs tls.ConnectionState, data voter.Data, _ any) error {
-		if seen.Store(data); len(cs.PeerCertificates) == 0 {
+		seen.Store(data)
+		if len(cs.PeerCertificates) == 0 {
 			t.Error("a request has no certificate")
 		}
 		return *answer.Load()

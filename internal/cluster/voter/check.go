@@ -40,7 +40,8 @@ func init() {
 		os.Exit(0)
 	}
 	fmt.Fprintln(os.Stderr, err)
-	if errno, system := errors.AsType[syscall.Errno](err); system && errno != syscall.EIO || errors.Is(err, bolterrors.ErrTimeout) {
+	errno, system := errors.AsType[syscall.Errno](err)
+	if system && errno != syscall.EIO || errors.Is(err, bolterrors.ErrTimeout) {
 		os.Exit(exitUnreadable)
 	}
 	os.Exit(exitDamaged)
@@ -73,7 +74,8 @@ func checkDatabase(file string) error {
 		return err
 	}
 	info, err := f.Stat()
-	if f.Close(); err != nil || info.Size() == 0 { // etcd treats an empty file as a missing one
+	f.Close()
+	if err != nil || info.Size() == 0 { // etcd treats an empty file as a missing one
 		return err
 	}
 	return runChecker(file)
@@ -84,7 +86,9 @@ func runChecker(file string) error {
 	defer cancel()
 	var complaint bytes.Buffer
 	checker := exec.CommandContext(ctx, "/proc/self/exe", file)
-	checker.Args[0], checker.Stderr, checker.Env = checkerName, &complaint, []string{"GOTRACEBACK=none"}
+	checker.Args[0] = checkerName
+	checker.Stderr = &complaint
+	checker.Env = []string{"GOTRACEBACK=none"}
 	err := checker.Run()
 	if err == nil {
 		return nil

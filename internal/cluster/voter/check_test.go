@@ -22,7 +22,8 @@ func TestSlowDamagedDataIsAnError(t *testing.T) {
 	s := newSite(t)
 	o := s.options()
 	s.start(o).Close()
-	file, metaPages := filepath.Join(o.Folder, "member", "snap", "db"), 2*os.Getpagesize()
+	file := filepath.Join(o.Folder, "member", "snap", "db")
+	metaPages := 2 * os.Getpagesize()
 	good, err := os.ReadFile(file)
 	must.NoError(t, err)
 	for name, data := range map[string][]byte{
@@ -35,7 +36,8 @@ func TestSlowDamagedDataIsAnError(t *testing.T) {
 		if _, err := voter.Start(o); !errors.Is(err, voter.ErrDamaged) {
 			t.Errorf("%s: Start returned %v, want %v", name, err, voter.ErrDamaged)
 		}
-		sum, snapshot := sha256.Sum256(data), filepath.Join(t.TempDir(), "snapshot")
+		sum := sha256.Sum256(data)
+		snapshot := filepath.Join(t.TempDir(), "snapshot")
 		must.NoError(t, os.WriteFile(snapshot, slices.Concat(data, sum[:]), 0o600))
 		if err := voter.Restore(snapshot, voter.Options{Folder: t.TempDir()}); !errors.Is(err, voter.ErrDamaged) {
 			t.Errorf("%s: Restore returned %v, want %v", name, err, voter.ErrDamaged)

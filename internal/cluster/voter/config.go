@@ -15,8 +15,10 @@ func peerURL(address netip.AddrPort) url.URL { return url.URL{Scheme: "https", H
 // configure returns etcd's settings for a small state that changes seldom, apart from locks.
 func configure(o Options) *embed.Config {
 	c := embed.NewConfig()
-	c.Name, c.Dir = o.Name, o.Folder
-	c.ListenPeerUrls, c.ListenClientUrls = nil, nil
+	c.Name = o.Name
+	c.Dir = o.Folder
+	c.ListenPeerUrls = nil
+	c.ListenClientUrls = nil
 	c.AdvertisePeerUrls = []url.URL{peerURL(o.Address)}
 	c.AdvertiseClientUrls = c.AdvertisePeerUrls
 	c.PeerTLSInfo = transport.TLSInfo{CertFile: o.CertFile, KeyFile: o.KeyFile, TrustedCAFile: o.CAFile}
@@ -33,13 +35,17 @@ func configure(o Options) *embed.Config {
 			u := peerURL(address)
 			peers = append(peers, name+"="+u.String())
 		}
-		c.InitialCluster, c.ClusterState = strings.Join(peers, ","), embed.ClusterStateFlagExisting
+		c.InitialCluster = strings.Join(peers, ",")
+		c.ClusterState = embed.ClusterStateFlagExisting
 	}
 
 	// Old revisions and log entries are what would make memory and the database grow.
-	c.AutoCompactionMode, c.AutoCompactionRetention = embed.CompactorModePeriodic, "1m"
-	c.SnapshotCount, c.SnapshotCatchUpEntries = 2000, 1000
-	c.MaxSnapFiles, c.MaxWalFiles = 2, 2
+	c.AutoCompactionMode = embed.CompactorModePeriodic
+	c.AutoCompactionRetention = "1m"
+	c.SnapshotCount = 2000
+	c.SnapshotCatchUpEntries = 1000
+	c.MaxSnapFiles = 2
+	c.MaxWalFiles = 2
 	c.QuotaBackendBytes = 512 << 20
 	c.BootstrapDefragThresholdMegabytes = 16
 	c.MaxConcurrentStreams = 4096

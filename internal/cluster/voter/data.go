@@ -40,7 +40,8 @@ func (d serverData) Contents(ctx context.Context) (map[string]bool, map[int64]bo
 		return nil, nil, err
 	}
 	granted, err := d.server.LeaseLeases(ctx, &pb.LeaseLeasesRequest{})
-	keys, leases := map[string]bool{}, map[int64]bool{}
+	keys := map[string]bool{}
+	leases := map[int64]bool{}
 	for _, kv := range all.GetKvs() {
 		keys[string(kv.GetKey())] = true
 	}

@@ -86,7 +86,8 @@ func (f *expiryFilter) cancelExpiry(data []byte) (_ []byte, err error) {
 
 // parseRevocation returns nil unless the message proposes to revoke a lease. etcd proposes one entry at a time.
 func parseRevocation(data []byte) (*raftpb.Message, *pb.InternalRaftRequest) {
-	m, request := new(raftpb.Message), new(pb.InternalRaftRequest)
+	m := new(raftpb.Message)
+	request := new(pb.InternalRaftRequest)
 	if proto.Unmarshal(data, m) != nil || m.GetType() != raftpb.MsgProp || len(m.GetEntries()) != 1 {
 		return nil, nil
 	}

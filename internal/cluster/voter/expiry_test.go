@@ -61,7 +61,8 @@ func TestPostedRevocationIsDropped(t *testing.T) {
 	}))
 	post := func(body io.Reader, want int) {
 		w := httptest.NewRecorder()
-		if handler.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/raft", body)); w.Code != want {
+		handler.ServeHTTP(w, httptest.NewRequest(http.MethodPost, "/raft", body))
+		if w.Code != want {
 			t.Errorf("got status %d, want %d", w.Code, want)
 		}
 	}

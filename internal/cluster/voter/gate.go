@@ -43,7 +43,8 @@ type gate struct {
 
 func newGate(l net.Listener, o Options) *gate {
 	g := &gate{listener: l, config: o.TLS, admit: o.Admit, log: o.Log, open: map[*conn]struct{}{}, closed: make(chan struct{})}
-	g.peers, g.clients = newQueue(l.Addr()), newQueue(l.Addr())
+	g.peers = newQueue(l.Addr())
+	g.clients = newQueue(l.Addr())
 	return g
 }
 
@@ -58,7 +59,8 @@ func (g *gate) accept() {
 			continue
 		}
 		g.mu.Lock()
-		if g.pending = append(g.pending, raw); len(g.pending) > maxHandshakes {
+		g.pending = append(g.pending, raw)
+		if len(g.pending) > maxHandshakes {
 			g.pending[0].Close()
 			g.pending = g.pending[1:]
 		}
@@ -90,7 +92,8 @@ func (g *gate) pass(raw net.Conn) error {
 	if c.raft() {
 		to = g.peers
 	}
-	if err = g.admit(c.state, c.raft()); err == nil {
+	err = g.admit(c.state, c.raft())
+	if err == nil {
 		select {
 		case to.conns <- c:
 			return nil

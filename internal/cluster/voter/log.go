@@ -38,7 +38,8 @@ func (r *recent) allow(message string, now time.Time) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.messages == nil || now.Sub(r.since) > repeatPause {
-		r.since, r.messages = now, map[string]bool{}
+		r.since = now
+		r.messages = map[string]bool{}
 	}
 	if r.messages[message] || len(r.messages) >= maxMessages {
 		return false

@@ -63,14 +63,16 @@ func TestStoreOverEtcd(t *testing.T) {
 func TestRestore(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	v, c := s.start(s.options()), s.client()
+	v := s.start(s.options())
+	c := s.client()
 	put(t, c, "saved")
 	var snapshot bytes.Buffer
 	must.NoError(t, c.Snapshot(t.Context(), &snapshot))
 	newest := put(t, c, "later")
 	v.Close()
 
-	o, file := s.options(), filepath.Join(t.TempDir(), "snapshot")
+	o := s.options()
+	file := filepath.Join(t.TempDir(), "snapshot")
 	must.NoError(t, os.WriteFile(file, snapshot.Bytes()[:snapshot.Len()-1], 0o600))
 	if err := voter.Restore(file, o); err == nil || voter.HasData(o.Folder) {
 		t.Fatalf("a truncated snapshot: got %v, want an error and no data", err)
@@ -91,7 +93,8 @@ func TestSlowRevokedClientIsCutOff(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t)
-	v, c := s.start(s.options()), s.client()
+	v := s.start(s.options())
+	c := s.client()
 	await := watcher(t, c)
 	put(t, c, "before")
 	await("the first key", has("before"))
@@ -128,7 +131,8 @@ func TestSlowVotersDie(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t)
-	first, c := s.start(s.options()), s.client()
+	first := s.start(s.options())
+	c := s.client()
 	_, second := s.join(c)
 	last, third := s.join(c)
 	await := watcher(t, c)
@@ -160,7 +164,8 @@ func TestSlowVotersDie(t *testing.T) {
 	await("the lost quorum", func(s store.State) bool { return s.Err != nil })
 
 	third.Close()
-	last.Listener, last.Alone = s.options().Listener, true
+	last.Listener = s.options().Listener
+	last.Alone = true
 	s.start(last)
 	await("the old keys on the survivor", has("two left"))
 	put(t, c, "alone")
@@ -170,7 +175,8 @@ func TestSlowRemovedVoterIsAskedForItsStatus(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t)
-	first, c := s.start(s.options()), s.client()
+	first := s.start(s.options())
+	c := s.client()
 	s.join(c)
 	members, err := c.Members(t.Context())
 	must.NoError(t, err)

@@ -72,20 +72,23 @@ func (d *Directory) Check(ctx context.Context, name, password string) []Step {
 	if err != nil {
 		return steps
 	}
-	if steps = append(steps, d.Probe(ctx)...); name == "" {
+	steps = append(steps, d.Probe(ctx)...)
+	if name == "" {
 		return steps
 	}
 	u, err := d.Find(ctx, name)
 	if err == nil && u.ID == "" {
 		err = fmt.Errorf("%s: %s below %s", u.Refusal, s.byName(name), s.base)
 	}
-	if steps = append(steps, step("user", u.dn, err)); err != nil {
+	steps = append(steps, step("user", u.dn, err))
+	if err != nil {
 		return steps
 	}
 	if u.Role == 0 {
 		return append(steps, step("role", "", errors.New(u.Refusal)))
 	}
-	if steps = append(steps, step("role", fmt.Sprintf("%s, from %s", u.Role, u.group), nil)); password == "" {
+	steps = append(steps, step("role", fmt.Sprintf("%s, from %s", u.Role, u.group), nil))
+	if password == "" {
 		return steps
 	}
 	right, err := d.Verify(ctx, u, password)

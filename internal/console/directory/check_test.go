@@ -9,7 +9,8 @@ import (
 )
 
 func TestCheck(t *testing.T) {
-	server, kdc := serverWithAnn(t), directorytest.NewKDC(t, "HTTP/lvs1", "host/lvs1")
+	server := serverWithAnn(t)
+	kdc := directorytest.NewKDC(t, "HTTP/lvs1", "host/lvs1")
 	server.SetPerson("2", "out")
 	d := open(t, server.Settings("server "+server.StartTLS)+kdc.Settings())
 	first := []Step{
@@ -19,7 +20,8 @@ func TestCheck(t *testing.T) {
 		{"groups", "all exist", "", ""},
 		{"keytab", "HTTP/lvs1@EXAMPLE.TEST (version 1)", "", ""},
 	}
-	user, role := Step{"user", annDN, "", ""}, Step{"role", "administer, from cn=admins", "", ""}
+	user := Step{"user", annDN, "", ""}
+	role := Step{"role", "administer, from cn=admins", "", ""}
 	for name, row := range map[string]struct {
 		user, password string
 		want           []Step
@@ -36,7 +38,9 @@ func TestCheck(t *testing.T) {
 }
 
 func TestCheckNamesTheFault(t *testing.T) {
-	server, kdc, stranger := serverWithAnn(t), directorytest.NewKDC(t, "HTTP/lvs1"), directorytest.NewServer(t)
+	server := serverWithAnn(t)
+	kdc := directorytest.NewKDC(t, "HTTP/lvs1")
+	stranger := directorytest.NewServer(t)
 	for name, row := range map[string]struct{ old, new, want string }{
 		"an unknown authority":    {server.LDAPS, stranger.LDAPS, "server: TLS: tls: failed to verify certificate"},
 		"the same after StartTLS": {server.LDAPS, stranger.StartTLS, "server: StartTLS: TLS handshake failed"},

@@ -73,7 +73,8 @@ func (s *settings) tlsConfig(host string) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	if trust.RootCAs = x509.NewCertPool(); !trust.RootCAs.AppendCertsFromPEM(text) {
+	trust.RootCAs = x509.NewCertPool()
+	if !trust.RootCAs.AppendCertsFromPEM(text) {
 		return nil, fmt.Errorf("%s: expected certificates in PEM", s.caFile)
 	}
 	return trust, nil
@@ -102,7 +103,8 @@ type resultError struct{ result *ldap.Error }
 func (e resultError) Unwrap() error { return e.result }
 
 func (e resultError) Error() string {
-	name, detail := ldap.LDAPResultCodeMap[e.result.ResultCode], ""
+	name := ldap.LDAPResultCodeMap[e.result.ResultCode]
+	detail := ""
 	if e.result.Err != nil {
 		detail = e.result.Err.Error()
 	}

@@ -31,7 +31,8 @@ func TestFaultyFiles(t *testing.T) {
 		with("}\nkerberos {\nrealm A"):       "expected a line keytab",
 	} {
 		d := open(t, text)
-		if got := strings.Join(d.Status().Problems, "\n"); d.On() || !strings.Contains(got, want) || strings.Contains(got, "secret") {
+		got := strings.Join(d.Status().Problems, "\n")
+		if d.On() || !strings.Contains(got, want) || strings.Contains(got, "secret") {
 			t.Errorf("%q: on %v, %q; want %q", text, d.On(), got, want)
 		}
 	}

@@ -41,7 +41,8 @@ func TestSharedNameGivesNoRole(t *testing.T) {
 
 func TestEndedAccounts(t *testing.T) {
 	server := serverWithAnn(t)
-	d, now := open(t, server.Settings()), time.Now().Unix()
+	d := open(t, server.Settings())
+	now := time.Now().Unix()
 	fileTime := func(unix int64) string { return fmt.Sprint(116444736000000000 + unix*1e7) }
 	for _, row := range []struct{ attribute, ended, active string }{
 		{"accountExpires", fileTime(now), "0 9223372036854775807 " + fileTime(now+3600)},

@@ -90,7 +90,8 @@ func verifyToken(token string, keys *keytab.Keytab, from netip.Addr) (_ *message
 	if inner.Unmarshal(raw) != nil || !inner.IsAPReq() {
 		return nil, errNotKerberos
 	}
-	request, t := &inner.APReq, &inner.APReq.Ticket
+	request := &inner.APReq
+	t := &inner.APReq.Ticket
 	if _, _, err := keys.GetEncryptionKey(t.SName, t.Realm, t.EncPart.KVNO, t.EncPart.EType); err != nil {
 		return nil, fmt.Errorf("the keytab has no key for %s@%s with version %d and encryption type %d",
 			t.SName.PrincipalNameString(), t.Realm, t.EncPart.KVNO, t.EncPart.EType)
@@ -111,10 +112,12 @@ func (s *settings) readKeytab() (keys *keytab.Keytab, err error) {
 	damaged := fmt.Errorf("%s is no keytab, or is damaged", s.keytab) // the library's errors quote the keys
 	defer func() {
 		if recover() != nil {
-			keys, err = nil, damaged
+			keys = nil
+			err = damaged
 		}
 	}()
-	if keys = keytab.New(); keys.Unmarshal([]byte(data)) != nil {
+	keys = keytab.New()
+	if keys.Unmarshal([]byte(data)) != nil {
 		return nil, damaged
 	}
 	return keys, nil

@@ -17,8 +17,10 @@ import (
 
 func TestAccept(t *testing.T) {
 	type ticket = directorytest.Ticket
-	kdc, other := directorytest.NewKDC(t, "HTTP/lvs1", "host/lvs1"), directorytest.NewKDC(t, "HTTP/lvs1", "HTTP/lvs2")
-	d, first := open(t, serverWithAnn(t).Settings()+kdc.Settings()), kdc.Token(ticket{User: "ann"})
+	kdc := directorytest.NewKDC(t, "HTTP/lvs1", "host/lvs1")
+	other := directorytest.NewKDC(t, "HTTP/lvs1", "HTTP/lvs2")
+	d := open(t, serverWithAnn(t).Settings()+kdc.Settings())
+	first := kdc.Token(ticket{User: "ann"})
 	for _, row := range []struct{ name, token, refusal string }{
 		{"SPNEGO", first, ""},
 		{"the inner token alone", kdc.Token(ticket{User: "ann", Bare: true}), ""},
@@ -45,7 +47,8 @@ func TestAccept(t *testing.T) {
 }
 
 func TestActiveDirectoryIgnoresATicketsCase(t *testing.T) {
-	server, kdc := serverWithAnn(t), directorytest.NewKDC(t, "HTTP/lvs1")
+	server := serverWithAnn(t)
+	kdc := directorytest.NewKDC(t, "HTTP/lvs1")
 	server.Set(annDN, directorytest.Entry{"objectGUID": {"\x01*"}, "sAMAccountName": {"Ann"}, "objectCategory": {"person"}})
 	d := open(t, server.Settings("active_directory")+kdc.Settings())
 	got, err := d.Accept(t.Context(), kdc.Token(directorytest.Ticket{User: "ANN"}), netip.IPv6Loopback())

@@ -145,7 +145,8 @@ func (c *conn) lookUp(filter string) (User, error) {
 			return User{}, err
 		}
 		if member {
-			u.Role, u.group = g.role, g.dn
+			u.Role = g.role
+			u.group = g.dn
 			return u, nil
 		}
 	}
@@ -154,7 +155,8 @@ func (c *conn) lookUp(filter string) (User, error) {
 }
 
 func (s *settings) userOf(e *ldap.Entry) User {
-	id, names := e.GetEqualFoldAttributeValue(s.idAttribute()), e.GetEqualFoldAttributeValues(s.nameAttribute())
+	id := e.GetEqualFoldAttributeValue(s.idAttribute())
+	names := e.GetEqualFoldAttributeValues(s.nameAttribute())
 	if id == "" || len(names) == 0 {
 		return User{Refusal: fmt.Sprintf("the search account can't read the user's %s or %s", s.idAttribute(), s.nameAttribute())}
 	}

@@ -27,7 +27,8 @@ func TestFind(t *testing.T) {
 	server.Set("cn=eve,ou=people", directorytest.Entry{"entryUUID": {"11"}, "uid": {"eve"}, "mail": {"vic"}})
 	const noGroup = "the user is in no group that has a role"
 	ann := User{ID: "1", Name: "ann", Role: control.Administrator}
-	unknown, several := User{Refusal: "the directory has no such user"}, User{Refusal: "several entries of the directory have this name"}
+	unknown := User{Refusal: "the directory has no such user"}
+	several := User{Refusal: "several entries of the directory have this name"}
 	for name, row := range map[string]struct {
 		line, typed string
 		want        User
@@ -65,7 +66,8 @@ func TestAFaultRemovesNoUser(t *testing.T) {
 	} {
 		server := serverWithAnn(t)
 		server.Fail(row.dn, row.code)
-		if found, err := open(t, server.Settings()).FindIDs(t.Context(), "1"); found != nil || !errors.Is(err, ErrDown) {
+		found, err := open(t, server.Settings()).FindIDs(t.Context(), "1")
+		if found != nil || !errors.Is(err, ErrDown) {
 			t.Errorf("%s: got %v, %v", name, found, err)
 		}
 	}

@@ -42,7 +42,8 @@ func (d *Directory) Status() (status Status) {
 	defer d.mu.Unlock()
 	topics := []string{topicFile}
 	if s := d.settings.Load(); s != nil {
-		status.Realm, topics = s.realm, append(topics, topicGroups, topicKeytab)
+		status.Realm = s.realm
+		topics = append(topics, topicGroups, topicKeytab)
 		for _, url := range s.servers {
 			server := d.servers[url]
 			server.URL = url
@@ -134,9 +135,11 @@ func (d *Directory) Probe(ctx context.Context) (steps []Step) {
 		return nil
 	}
 	d.mu.Lock()
-	d.probed, d.probedAt = s, time.Now()
+	d.probed = s
+	d.probedAt = time.Now()
 	d.mu.Unlock()
-	failures, missing := make([]error, len(s.servers)), make([]error, len(s.servers))
+	failures := make([]error, len(s.servers))
+	missing := make([]error, len(s.servers))
 	var all sync.WaitGroup
 	for i, server := range s.servers {
 		all.Go(func() {

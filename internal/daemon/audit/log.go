@@ -43,7 +43,8 @@ func (l *Log) Add(c control.Change) (Entry, error) {
 	if err == nil {
 		err = l.write(line)
 	}
-	if l.ready = err == nil; err != nil {
+	l.ready = err == nil
+	if err != nil {
 		return Entry{}, err
 	}
 	l.last = e
@@ -133,7 +134,8 @@ func (l *Log) read() (Trail, error) {
 				t.Broken = cmp.Or(t.Broken, fmt.Sprintf("%s:%d: the entry before this one is missing", path, number))
 			}
 			if e.Seq > 0 {
-				t.Entries, last = append(t.Entries, e), e
+				t.Entries = append(t.Entries, e)
+				last = e
 			}
 		}
 	}

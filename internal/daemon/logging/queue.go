@@ -86,7 +86,8 @@ func (q *Queue) finish(line []byte, err error) (lost int) {
 	if err != nil {
 		q.lost++
 	} else if q.size < queueSize/2 {
-		lost, q.lost = q.lost, 0
+		lost = q.lost
+		q.lost = 0
 	}
 	return lost
 }

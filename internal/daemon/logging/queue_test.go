@@ -42,7 +42,8 @@ type fullDisk struct {
 }
 
 func (d *fullDisk) Write(p []byte) (int, error) {
-	if d.refusals--; d.refusals >= 0 {
+	d.refusals--
+	if d.refusals >= 0 {
 		return 0, syscall.ENOSPC
 	}
 	d.text = append(d.text, p...)

@@ -29,10 +29,12 @@ func Describe(code status.Code, since time.Time, values status.Values) status.Pr
 	}
 	clean := status.Values{}
 	if code == ServerDisabled && values["state"] == "" { // only a drain sets it
-		clean["state"], clean["state"+InChinese] = "disabled", "停用"
+		clean["state"] = "disabled"
+		clean["state"+InChinese] = "停用"
 	}
 	for name, value := range values {
-		if clean[name] = OneLine(value); name == "command" {
+		clean[name] = OneLine(value)
+		if name == "command" {
 			clean[name] = oneLine(value, longestCommand)
 		}
 	}

@@ -49,7 +49,8 @@ func TestEveryKindHasBothLanguages(t *testing.T) {
 }
 
 func TestAdviceNamesTheMachine(t *testing.T) {
-	command, place := regexp.MustCompile(`\b(run|see) "`), regexp.MustCompile(`\b[Oo]n (\$\{?\w+|each|both|every)`)
+	command := regexp.MustCompile(`\b(run|see) "`)
+	place := regexp.MustCompile(`\b[Oo]n (\$\{?\w+|each|both|every)`)
 	for _, k := range All() {
 		if command.MatchString(k.English.Advice) && !place.MatchString(k.English.Advice) {
 			t.Errorf("%s: %q names no machine", k.Code, k.English.Advice)
@@ -93,7 +94,8 @@ func TestOnlyAProvenCauseHasACure(t *testing.T) {
 		t.Errorf("two causes fit, and the problem is %+v", p)
 	}
 	for code, fitting := range causes {
-		if k, _ := Lookup(code); strings.Contains(k.English.Advice, "$command") || k.English.Why == "" || len(fitting) < 2 {
+		k, _ := Lookup(code)
+		if strings.Contains(k.English.Advice, "$command") || k.English.Why == "" || len(fitting) < 2 {
 			t.Errorf("%s prints a cure, or does not list several causes", code)
 		}
 	}

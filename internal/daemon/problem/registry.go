@@ -52,7 +52,8 @@ const registryGrace = 5 * time.Second
 // OfRegistry passes the problems of a discover block with a source to add. add supplies $director, the machine.
 func OfRegistry(d *status.Discovery, now time.Time, add func(status.Code, time.Time, status.Values)) {
 	report := func(code status.Code, since time.Time, values status.Values) {
-		values["name"], values["source"] = d.Name, d.Source
+		values["name"] = d.Name
+		values["source"] = d.Source
 		add(code, since, values)
 	}
 	if d.Error != "" && now.Sub(d.Since) > registryGrace {
@@ -75,7 +76,8 @@ func OfRegistry(d *status.Discovery, now time.Time, add func(status.Code, time.T
 	if held != nil && now.Sub(held.Held) > registryGrace {
 		values := status.Values{"servers": held.Where()}
 		if holds > 1 {
-			values["servers"], values["servers"+InChinese] = fmt.Sprintf("%d servers", holds), fmt.Sprintf("%d 台服务器", holds)
+			values["servers"] = fmt.Sprintf("%d servers", holds)
+			values["servers"+InChinese] = fmt.Sprintf("%d 台服务器", holds)
 		}
 		report(RegistryHeld, held.Held, values)
 	}

@@ -44,7 +44,9 @@ func OfRequests(c *status.ClientCheck, name func(netip.Addr) string) (found []Fo
 		p := ofFailures(c, failures, server.IsValid())
 		if server.IsValid() {
 			at := name(server)
-			p.Values["machine"], p.Values["address"], p.Values["server"] = at, server.String(), at
+			p.Values["machine"] = at
+			p.Values["address"] = server.String()
+			p.Values["server"] = at
 			set(p.Values, "via", c.Service.String()+" (server "+at+")", c.Service.String()+"（服务器 "+at+"）")
 			set(p.Values, "place", at, at)
 		}
@@ -56,17 +58,21 @@ func OfRequests(c *status.ClientCheck, name func(netip.Addr) string) (found []Fo
 // ofFailures returns the problem for failures that belong together. Silence is critical only if two machines meet it
 // without a router, because a filter may apply to one sender, or to requests that turn round at the router.
 func ofFailures(c *status.ClientCheck, failures []status.RequestFailure, oneServer bool) Found {
-	shown, since, count := &failures[0], failures[0].Since, 0
+	shown := &failures[0]
+	since := failures[0].Since
+	count := 0
 	var senders, straight []string
 	for i := range failures {
 		f := &failures[i]
-		if count += f.Count; f.Since.Before(since) {
+		count += f.Count
+		if f.Since.Before(since) {
 			since = f.Since
 		}
 		if f.Stage.Responded() {
 			shown = f
 		}
-		if senders = append(senders, f.From); !f.Router.IsValid() {
+		senders = append(senders, f.From)
+		if !f.Router.IsValid() {
 			straight = append(straight, f.From)
 		}
 	}
@@ -90,14 +96,16 @@ func ofFailures(c *status.ClientCheck, failures []status.RequestFailure, oneServ
 	case len(slices.Compact(slices.Sorted(slices.Values(straight)))) > 1:
 		return Found{RequestFails, since, v}
 	case len(straight) == 0 && !oneServer && slices.ContainsFunc(c.Ways, passes):
-		v["router"], v["machine"] = shown.Router.String(), shown.Router.String()
+		v["router"] = shown.Router.String()
+		v["machine"] = shown.Router.String()
 		return Found{RequestFailsByRouter, since, v}
 	}
 	return Found{RequestFailsFrom, since, v}
 }
 
 func set(v status.Values, name, english, chinese string) {
-	v[name], v[name+InChinese] = english, chinese
+	v[name] = english
+	v[name+InChinese] = chinese
 }
 
 // sayProgress sets $result to how far a request has got, and $fits to the causes that fit.

@@ -13,10 +13,12 @@ import (
 )
 
 func TestOfRequests(t *testing.T) {
-	began, router := time.Unix(100, 0), netip.MustParseAddr("192.0.2.254")
+	began := time.Unix(100, 0)
+	router := netip.MustParseAddr("192.0.2.254")
 	fail := func(from string, server byte, stage checker.Stage) status.RequestFailure {
 		f := status.RequestFailure{From: strings.TrimSuffix(from, "+"), Count: 2, Since: began, Progress: checker.Progress{Stage: stage, Status: 500, Bytes: 7}}
-		if f.Lost = server == 0; !f.Lost {
+		f.Lost = server == 0
+		if !f.Lost {
 			f.Server = netip.AddrFrom4([4]byte{192, 0, 2, server})
 		}
 		if f.From != from {
@@ -93,7 +95,8 @@ func TestAdviceForRequests(t *testing.T) {
 	} {
 		c := status.ClientCheck{Service: netip.MustParseAddrPort("192.0.2.100:80"), Timeout: 3, Mode: row.mode, Failures: []status.RequestFailure{{Progress: row.Progress, Lost: name == "lost"}}}
 		found := OfRequests(&c, nil)[0]
-		if p := Describe(found.Code, found.Since, found.Values); p.Advice != row.want || p.Why == "" || !IsRequestFailure(p.Code) || strings.Contains(p.Chinese.Advice, "器 上") {
+		p := Describe(found.Code, found.Since, found.Values)
+		if p.Advice != row.want || p.Why == "" || !IsRequestFailure(p.Code) || strings.Contains(p.Chinese.Advice, "器 上") {
 			t.Errorf("%s: got %+v, want %q", name, p, row.want)
 		}
 	}

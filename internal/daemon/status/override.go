@@ -32,7 +32,9 @@ func (o Override) Expired(now time.Time) bool { return !o.Until.IsZero() && !now
 
 // Cleared returns the override without its effect. Who set it, when and why is kept.
 func (o Override) Cleared() Override {
-	o.Disabled, o.Drained, o.Weight = false, false, nil
+	o.Disabled = false
+	o.Drained = false
+	o.Weight = nil
 	return o
 }
 

@@ -21,7 +21,8 @@ func TestUnready(t *testing.T) {
 		"an empty file":   {func(s *Snapshot) { s.VirtualServers = nil }, "a.conf has no virtual_server and no vrrp_instance"},
 		"a fault, and no sync": {
 			func(s *Snapshot) {
-				s.VRRP, s.Sync = []RouterStatus{{Name: "VI_1", State: "FAULT", Faults: []string{"eth0 is down"}}}, &SyncStatus{}
+				s.VRRP = []RouterStatus{{Name: "VI_1", State: "FAULT", Faults: []string{"eth0 is down"}}}
+				s.Sync = &SyncStatus{}
 			},
 			"VI_1 is in FAULT: eth0 is down; it does not have the other directors' connections yet",
 		},

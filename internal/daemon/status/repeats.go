@@ -81,7 +81,8 @@ func eventTopics(e *Event) []topic {
 }
 
 func problemTopics(p *Problem) []topic {
-	server, service := topic{KindServer, p.Values["address"]}, p.Values["service"]
+	server := topic{KindServer, p.Values["address"]}
+	service := p.Values["service"]
 	switch p.Code {
 	case "server_down":
 		return []topic{server}

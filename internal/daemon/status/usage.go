@@ -72,13 +72,16 @@ func (u *Usage) cpu() (Resource, float64) {
 func (u *Usage) Scarcest() (Resource, float64) {
 	scarcest, most := u.cpu()
 	if u.Pressure.CPU > most && most < 0.9 { // a full CPU explains the wait
-		scarcest, most = ResourceCPUWait, u.Pressure.CPU
+		scarcest = ResourceCPUWait
+		most = u.Pressure.CPU
 	}
 	if u.Pressure.Memory > most {
-		scarcest, most = ResourceMemoryWait, u.Pressure.Memory
+		scarcest = ResourceMemoryWait
+		most = u.Pressure.Memory
 	}
 	if u.Pressure.IO > most {
-		scarcest, most = ResourceIOWait, u.Pressure.IO
+		scarcest = ResourceIOWait
+		most = u.Pressure.IO
 	}
 	return scarcest, most
 }

@@ -15,7 +15,8 @@ type system struct{ proc, cgroups string }
 
 // cpuRoot returns the top folder of the hierarchy that has the CPU quotas.
 func (s system) cpuRoot() string {
-	if v1, err := filepath.EvalSymlinks(filepath.Join(s.cgroups, "cpu")); err == nil && words(v1, "cpu.cfs_period_us") != nil {
+	v1, err := filepath.EvalSymlinks(filepath.Join(s.cgroups, "cpu"))
+	if err == nil && words(v1, "cpu.cfs_period_us") != nil {
 		return v1
 	}
 	return s.cgroups

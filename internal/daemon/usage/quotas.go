@@ -38,7 +38,8 @@ func (q *quotas) addTo(s *sample, sys system, named []string) {
 			s.groups[path] = g
 		}
 	}
-	s.gauges.Contained, s.waited = q.container != "", sys.waits(q.container)
+	s.gauges.Contained = q.container != ""
+	s.waited = sys.waits(q.container)
 }
 
 // search finds the cgroups that have a CPU quota and hold a server: a program other than the agent that listens on a socket
@@ -82,7 +83,8 @@ func (s system) search(named []string) (q quotas) {
 		if !serves {
 			continue
 		}
-		if q.paths = append(q.paths, path); slices.Contains(pids, self) {
+		q.paths = append(q.paths, path)
+		if slices.Contains(pids, self) {
 			q.container = path
 		}
 	}

@@ -89,7 +89,8 @@ func TestQuotas(t *testing.T) {
 		{"hybrid", []files{v1, {"cg/unified/web/cpu.stat": half}}, nil, limited("/web")},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			root, all := t.TempDir(), maps.Clone(processes)
+			root := t.TempDir()
+			all := maps.Clone(processes)
 			for _, f := range row.files {
 				maps.Copy(all, f)
 			}

@@ -68,7 +68,8 @@ func (s sample) since(old sample) *status.Usage {
 	u := s.gauges
 	if busy := s.busy - old.busy; busy > 0 {
 		total := busy + max(0, s.idle-old.idle)
-		u.CPU, u.Steal = busy/total, share(s.steal-old.steal, total)
+		u.CPU = busy / total
+		u.Steal = share(s.steal-old.steal, total)
 	}
 	seconds := s.at.Sub(old.at).Seconds()
 	u.Limit = busiest(s.groups, old.groups, seconds)
@@ -118,8 +119,11 @@ func takeSample() (sample, error) {
 	for core, times := range stat.CPU {
 		s.softIRQ[core] = times.SoftIRQ
 	}
-	if total, free := memory.MemTotalBytes, memory.MemAvailableBytes; total != nil && free != nil {
-		s.gauges.MemoryTotal, s.gauges.MemoryUsed = *total, *total-min(*total, *free)
+	total := memory.MemTotalBytes
+	free := memory.MemAvailableBytes
+	if total != nil && free != nil {
+		s.gauges.MemoryTotal = *total
+		s.gauges.MemoryUsed = *total - min(*total, *free)
 	}
 	return s, nil
 }
@@ -127,13 +131,15 @@ func takeSample() (sample, error) {
 // cards returns the traffic counters of the physical network cards, by interface index. Bonds, bridges and VLANs would
 // count a packet twice. Without physical cards, as in a container, it returns the virtual cards.
 func cards(links []netlink.Link) map[int]traffic {
-	physical, virtual := map[int]traffic{}, map[int]traffic{}
+	physical := map[int]traffic{}
+	virtual := map[int]traffic{}
 	for _, link := range links {
 		a := link.Attrs()
 		if a.Flags&net.FlagLoopback != 0 || a.Statistics == nil {
 			continue
 		}
-		switch t := (traffic{received: a.Statistics.RxBytes, sent: a.Statistics.TxBytes}); link.Type() {
+		t := (traffic{received: a.Statistics.RxBytes, sent: a.Statistics.TxBytes})
+		switch link.Type() {
 		case "device":
 			if w := words("/sys/class/net", a.Name, "speed"); len(w) == 1 { // in Mbit/s, or -1
 				t.speed = uint64(max(0, number(w[0]))) * 1e6 / 8

@@ -124,7 +124,8 @@ func ReadStatus() (*datapath.Status, error) {
 	choice := Current()
 	s, err := pathOf(choice.Kind).status()
 	if err == nil {
-		s.Kind, s.Why = string(choice.Kind), choice.Why
+		s.Kind = string(choice.Kind)
+		s.Why = choice.Why
 	}
 	return s, err
 }

@@ -10,7 +10,8 @@ import (
 
 func TestChoose(t *testing.T) {
 	const timers = "BPF timers"
-	onIPVS, onBPF := Choice{IPVS, "of before"}, Choice{BPF, "of before"}
+	onIPVS := Choice{IPVS, "of before"}
+	onBPF := Choice{BPF, "of before"}
 	for name, row := range map[string]struct {
 		facts
 		want string // empty: an error
@@ -26,7 +27,8 @@ func TestChoose(t *testing.T) {
 		"a reboot into an old kernel":       {facts{earlier: onBPF, lacking: timers}, ""},
 		"a BPF site with an old table":      {facts{earlier: onBPF, inherits: true}, "BPF, because this site ran on it before"},
 	} {
-		if got, err := choose(row.facts); (err != nil) != (row.want == "") || err == nil && got.String() != row.want {
+		got, err := choose(row.facts)
+		if (err != nil) != (row.want == "") || err == nil && got.String() != row.want {
 			t.Errorf("%s: got %v, %v; want %q", name, got, err, row.want)
 		}
 	}

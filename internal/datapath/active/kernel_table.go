@@ -66,7 +66,8 @@ func (kernelTable) Watch(context.Context, datapath.Filter, uint32, func(*datapat
 func (t kernelTable) ScanConnections(s datapath.Scan, yield func(lvs.Connection) bool) (next uint32, err error) {
 	var seen uint32
 	err = t.EachConnection(s.Service, func(c lvs.Connection) bool {
-		if seen++; seen <= s.After || yield(c) {
+		seen++
+		if seen <= s.After || yield(c) {
 			return true
 		}
 		next = seen
@@ -81,7 +82,8 @@ func (t kernelTable) CommonTimeouts() lvs.ServiceTimeouts {
 		return lvs.ServiceTimeouts{}
 	}
 	all := lvs.ServiceTimeouts{UDP: set.UDP, TCP: lvs.DefaultTCPTimeouts}
-	all.TCP[lvs.StateEstablished], all.TCP[lvs.StateFinWait] = set.TCP, set.TCPFin
+	all.TCP[lvs.StateEstablished] = set.TCP
+	all.TCP[lvs.StateFinWait] = set.TCPFin
 	return all
 }
 

@@ -26,7 +26,8 @@ type Preference struct {
 func Choose(w Preference) (Choice, error) {
 	f := facts{running: running(), wanted: w.Kind, earlier: cmp.Or(w.Earlier, readRecord(lastingRecord()))}
 	if f.running.Kind == Auto {
-		f.lacking, f.inherits = lacking(), holdsAny(w.Adopt)
+		f.lacking = lacking()
+		f.inherits = holdsAny(w.Adopt)
 	}
 	return choose(f)
 }
@@ -77,7 +78,8 @@ func Load(c Choice, o datapath.Options) (*datapath.Loaded, error) {
 		return nil, err
 	}
 	if c.Kind == IPVS {
-		loaded.Already, loaded.Instead = already, c.String()
+		loaded.Already = already
+		loaded.Instead = c.String()
 		if err := setCurrent(c); err != nil {
 			return nil, err
 		}

@@ -39,7 +39,8 @@ type following struct {
 func (m *following) follow() Mirror {
 	if k := Current().Kind; k != m.kind {
 		_ = m.Close() // it was only read
-		m.kind, m.mirror = k, MirrorOf(k)
+		m.kind = k
+		m.mirror = MirrorOf(k)
 	}
 	return m.mirror
 }

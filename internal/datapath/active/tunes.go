@@ -38,7 +38,8 @@ func checkKernelTune(name string) error {
 func (t kernelTable) Tunes() (all []datapath.Tune) {
 	for _, tune := range datapath.DefaultTunes() {
 		var err error
-		if tune.Value, err = t.Setting(tune.Name); err == nil {
+		tune.Value, err = t.Setting(tune.Name)
+		if err == nil {
 			all = append(all, tune)
 		}
 	}

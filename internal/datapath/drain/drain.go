@@ -71,7 +71,8 @@ func Run(ctx context.Context, c Config) (Result, error) {
 		if left != reported && c.Progress != nil {
 			c.Progress(left)
 		}
-		if reported = left; left == 0 {
+		reported = left
+		if left == 0 {
 			return Result{}, nil
 		}
 		select {

@@ -61,7 +61,8 @@ func (s Target) Finish(ctx context.Context) (Result, error) {
 		if try == 0 {
 			result.Reset = len(left)
 		}
-		if result.Left = len(left); len(left) == 0 {
+		result.Left = len(left)
+		if len(left) == 0 {
 			break
 		}
 		if err := probe(left); err != nil {

@@ -52,7 +52,8 @@ func (s Target) Stop(last bool) error {
 		if takes(d) && !last && !slices.ContainsFunc(others, takes) {
 			return s.fail(ErrLast)
 		}
-		d.Weight, d.Drain = 0, true
+		d.Weight = 0
+		d.Drain = true
 		return t.EditDestination(s.Service, d)
 	})
 }
@@ -93,7 +94,8 @@ func (s Target) SetWeight(from *int32, to int32) error {
 		if from != nil && d.Weight != *from {
 			return s.fail(ErrWeightChanged)
 		}
-		d.Weight, d.Drain = to, false
+		d.Weight = to
+		d.Drain = false
 		return t.EditDestination(s.Service, d)
 	})
 }

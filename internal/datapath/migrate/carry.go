@@ -96,7 +96,8 @@ func (c *carrier) rest(r *Result) error {
 			missing = slices.DeleteFunc(missing, func(e lvs.Connection) bool { return e.Expires < shortLife && !e.Template })
 		}
 		if len(missing) == 0 {
-			r.Connections, r.Templates = count.Connections, count.Templates
+			r.Connections = count.Connections
+			r.Templates = count.Templates
 			return nil
 		}
 		if pass == maxPasses {

@@ -81,7 +81,8 @@ func newSite(t *testing.T, on active.Kind) *site {
 
 func (s *site) call() error {
 	s.act()
-	if s.calls++; s.calls == s.at {
+	s.calls++
+	if s.calls == s.at {
 		return s.fault()
 	}
 	return nil
@@ -129,7 +130,8 @@ func (s *site) send(c *client, syn bool) bool {
 		case s.broken != k:
 			e.State = lvs.StateEstablished
 		}
-		if p.entries[c.flow] = e; e.Destination != c.server {
+		p.entries[c.flow] = e
+		if e.Destination != c.server {
 			s.Fatalf("call %d: %s sends %s to another server", s.calls, k, c.client)
 		}
 		return true
@@ -185,7 +187,8 @@ func clone(j *Journal) *Journal {
 
 func (s *site) Unload(k active.Kind) error {
 	return s.do(func() {
-		if s.paths[k].services = nil; k == active.BPF {
+		s.paths[k].services = nil
+		if k == active.BPF {
 			s.paths[k] = &path{site: s, entries: map[flow]lvs.Connection{}, tunes: map[string]int32{}}
 		}
 	})
@@ -223,7 +226,10 @@ func (p *path) Close() error { p.staged = nil; return nil }
 func (p *path) Begin() error { p.staged = &[]lvs.ServiceState{}; return nil }
 
 func (p *path) Commit() error {
-	return p.site.do(func() { p.services, p.staged = *p.staged, nil })
+	return p.site.do(func() {
+		p.services = *p.staged
+		p.staged = nil
+	})
 }
 
 func (p *path) Flush() error {
@@ -231,7 +237,8 @@ func (p *path) Flush() error {
 		return nil
 	}
 	return p.site.do(func() {
-		if p.services = nil; p.tunes[expireOrphans] != 0 {
+		p.services = nil
+		if p.tunes[expireOrphans] != 0 {
 			clear(p.entries)
 		}
 	})
@@ -258,7 +265,8 @@ func (p *path) Services() ([]lvs.ServiceState, error) {
 
 func (p *path) Connections() ([]lvs.Connection, error) {
 	all := slices.Collect(maps.Values(p.entries))
-	if p.listings++; p.site.skips && p == p.site.paths[active.IPVS] && len(all) > 8 {
+	p.listings++
+	if p.site.skips && p == p.site.paths[active.IPVS] && len(all) > 8 {
 		slices.SortFunc(all, func(a, b lvs.Connection) int { return a.Client.Compare(b.Client) })
 		all = slices.Delete(all, p.listings%8, p.listings%8+1)
 	}

@@ -83,7 +83,8 @@ func Here() (*Machine, error) {
 	if err := errors.Join(os.MkdirAll(pins.RunFolder(), 0o755), os.MkdirAll(h.folder, 0o700)); err != nil {
 		return nil, fmt.Errorf("make the folder for the journal: %w", err)
 	}
-	if h.unlock, err = pins.LockFolder(h.folder, 0); errors.Is(err, pins.ErrLocked) {
+	h.unlock, err = pins.LockFolder(h.folder, 0)
+	if errors.Is(err, pins.ErrLocked) {
 		return nil, errors.New(`another "drover migrate" is running: wait for it to end`)
 	}
 	return h, err
@@ -108,7 +109,8 @@ func (h *Machine) Switch(k active.Kind) error {
 		return err
 	}
 	if !h.warnedOfRecord {
-		h.Warnings, h.warnedOfRecord = append(h.Warnings, err.Error()), true
+		h.Warnings = append(h.Warnings, err.Error())
+		h.warnedOfRecord = true
 	}
 	return nil
 }

@@ -60,7 +60,8 @@ func (m *Move) Run(ctx context.Context) (Result, error) {
 	from := Other(m.journal.To)
 	var failure error
 	if m.To != from {
-		if failure = m.try(ctx, &r); failure == nil {
+		failure = m.try(ctx, &r)
+		if failure == nil {
 			r.On = m.To
 			return r, unfinished(m.end(m.To))
 		}
@@ -73,7 +74,8 @@ func (m *Move) Run(ctx context.Context) (Result, error) {
 	if err == nil {
 		err = m.end(from)
 	}
-	if r.On = from; err != nil {
+	r.On = from
+	if err != nil {
 		r.On = m.Host.Current()
 	}
 	return r, errors.Join(failure, unfinished(err))
@@ -88,7 +90,8 @@ func unfinished(err error) error {
 
 // begin reads the journal, or else watches the traffic and writes one.
 func (m *Move) begin(ctx context.Context) (err error) {
-	if m.journal, err = m.Host.Journal(); err != nil || m.journal != nil {
+	m.journal, err = m.Host.Journal()
+	if err != nil || m.journal != nil {
 		return err
 	}
 	from := Other(m.To)

@@ -52,11 +52,14 @@ func TestKilledAtEachStep(t *testing.T) {
 				t.Run(fmt.Sprintf("to %s, broken %q, then to %s", to, broken, then), func(t *testing.T) {
 					for at := 1; ; at++ {
 						s := newSite(t, Other(to))
-						s.at, s.fault, s.broken = at, func() error { panic(errKilled) }, broken
+						s.at = at
+						s.fault = func() error { panic(errKilled) }
+						s.broken = broken
 						if _, err := s.run(t.Context(), to); err != errKilled {
 							break
 						}
-						if s.broken = active.Auto; s.journal == nil {
+						s.broken = active.Auto
+						if s.journal == nil {
 							s.expectOn(Other(to))
 							continue
 						}
@@ -75,7 +78,8 @@ func TestFailureAtEachStep(t *testing.T) {
 	for _, to := range kinds {
 		for at := 1; ; at++ {
 			s := newSite(t, Other(to))
-			s.at, s.fault = at, func() error { return errFault }
+			s.at = at
+			s.fault = func() error { return errFault }
 			r, err := s.run(t.Context(), to)
 			if err == nil {
 				break
@@ -103,7 +107,9 @@ func TestGoesBack(t *testing.T) {
 		s.expectOn(Other(to))
 
 		ctx, cancel := context.WithCancel(t.Context())
-		s.broken, s.at, s.fault = active.Auto, s.calls+12, func() error { cancel(); return nil }
+		s.broken = active.Auto
+		s.at = s.calls + 12
+		s.fault = func() error { cancel(); return nil }
 		if _, err := s.run(ctx, to); !errors.Is(err, context.Canceled) {
 			t.Fatalf("interrupted on the way to %s: %v", to, err)
 		}
@@ -170,7 +176,8 @@ func TestVerdicts(t *testing.T) {
 }
 
 func TestHandshakes(t *testing.T) {
-	sctp, mark := web, lvs.ServiceKey{Mark: 7, Family: lvs.IPv4}
+	sctp := web
+	mark := lvs.ServiceKey{Mark: 7, Family: lvs.IPv4}
 	sctp.Protocol = lvs.SCTP
 	for name, row := range map[string]struct {
 		service  lvs.ServiceKey
@@ -203,7 +210,8 @@ func TestTemplateFindsItsMark(t *testing.T) {
 		{Service: lvs.Service{ServiceKey: lvs.ServiceKey{Mark: 1, Family: lvs.IPv4}}, Destinations: pool},
 		{Service: lvs.Service{ServiceKey: lvs.ServiceKey{Mark: 258, Family: lvs.IPv4}}, Destinations: pool},
 	})
-	if s, _ := x.find(&lvs.Connection{Virtual: netip.MustParseAddrPort("0.0.1.2:0"), Destination: pool[0].Addr, Template: true}); s == nil || s.Mark != 258 {
+	s, _ := x.find(&lvs.Connection{Virtual: netip.MustParseAddrPort("0.0.1.2:0"), Destination: pool[0].Addr, Template: true})
+	if s == nil || s.Mark != 258 {
 		t.Errorf("found %v", s)
 	}
 }

@@ -74,7 +74,8 @@ func (m *Move) toBPF(kernel, bpf Table, r *Result) error {
 	maps.Copy(final, valuesOf(kernel.Tunes()))
 	delete(final, memoryThreshold)
 	meanwhile := maps.Clone(final)
-	meanwhile[sloppyTCP], meanwhile[sloppySCTP] = 0, 0
+	meanwhile[sloppyTCP] = 0
+	meanwhile[sloppySCTP] = 0
 	if err := copyTable(kernel, bpf, services, meanwhile, idle); err != nil {
 		return err
 	}
@@ -111,7 +112,8 @@ func isIdle(bpf, kernel Table, services *index) (bool, error) {
 // toIPVS must not pass ip_vs a connection that it does not know, because the host would reset it. So it deletes BPF's
 // services: new connections then go to ip_vs, while BPF drops the clients' packets of the old ones until ip_vs has them all.
 func (m *Move) toIPVS(kernel, bpf Table, r *Result) error {
-	source, fresh := kernel, m.Host.Current() == active.BPF
+	source := kernel
+	fresh := m.Host.Current() == active.BPF
 	if fresh {
 		source = bpf
 	}
@@ -150,7 +152,8 @@ func vipsOf(services []lvs.ServiceState, standby bool) (vips []datapath.VIP) {
 	seen := map[netip.Addr]bool{}
 	for i := range services {
 		if addr := services[i].Addr.Addr(); services[i].Mark == 0 && !seen[addr] {
-			seen[addr], vips = true, append(vips, datapath.VIP{Addr: addr, Standby: standby})
+			seen[addr] = true
+			vips = append(vips, datapath.VIP{Addr: addr, Standby: standby})
 		}
 	}
 	return vips

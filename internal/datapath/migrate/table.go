@@ -29,11 +29,15 @@ func copyTable(from, to Table, services []lvs.ServiceState, settings map[string]
 				return fmt.Errorf("add %s: %w", s.ServiceKey, err)
 			}
 			for _, d := range slices.Backward(s.Destinations) {
-				d.ActiveConns, d.InactConns, d.PersistConns, d.Stats = 0, 0, 0, lvs.Stats{}
+				d.ActiveConns = 0
+				d.InactConns = 0
+				d.PersistConns = 0
+				d.Stats = lvs.Stats{}
 				first := d
 				if d.Weight == 0 && idle {
 					if last, _ := from.LastWeight(s.ServiceKey, d.Addr); last > 0 { // 0 after an error
-						first.Weight, first.Drain = last, false
+						first.Weight = last
+						first.Drain = false
 						drained = append(drained, func() error { return to.EditDestination(s.ServiceKey, d) })
 					}
 				}
@@ -81,7 +85,8 @@ func valuesOf(all []datapath.Tune) map[string]int32 {
 
 // sharedTunes returns BPF's values of the tunes that this kernel's ip_vs has too.
 func sharedTunes(bpf, kernel Table) map[string]int32 {
-	own, shared := valuesOf(bpf.Tunes()), map[string]int32{}
+	own := valuesOf(bpf.Tunes())
+	shared := map[string]int32{}
 	for _, t := range kernel.Tunes() {
 		if value, found := own[t.Name]; found && t.Name != memoryThreshold {
 			shared[t.Name] = value

@@ -55,7 +55,8 @@ func (m *Move) watch(ctx context.Context, k active.Kind) (map[string]Traffic, er
 	var first, last sample
 	read := func(s *sample) error {
 		return m.with(k, false, func(t Table) (err error) {
-			if s.flows, err = byFlow(t); err == nil {
+			s.flows, err = byFlow(t)
+			if err == nil {
 				s.services, err = t.Services()
 			}
 			return err
@@ -99,7 +100,8 @@ func between(first, last *sample) map[string]Traffic {
 		if c.Protocol == lvs.UDP {
 			continue
 		}
-		t.TCP, t.SCTP = t.TCP || c.Protocol == lvs.TCP, t.SCTP || c.Protocol == lvs.SCTP
+		t.TCP = t.TCP || c.Protocol == lvs.TCP
+		t.SCTP = t.SCTP || c.Protocol == lvs.SCTP
 		was, known := first.flows[id]
 		isNew := !known || was.Destination != c.Destination || isClosing(&was) && !isClosing(&c)
 		if isNew && !isHalfOpen(&c) && !mayBeRefused(&c) {

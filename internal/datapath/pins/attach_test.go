@@ -91,7 +91,8 @@ func TestAttachGivesDriversReason(t *testing.T) {
 func TestForeignProgramIsLeftAlone(t *testing.T) {
 	f := mountedFolder(t)
 	must.NoError(t, f.create())
-	ours, theirs := links.PassProgram(t, "ours"), links.PassProgram(t, "theirs")
+	ours := links.PassProgram(t, "ours")
+	theirs := links.PassProgram(t, "theirs")
 	links.AddVeth(t, "v0", "v1")
 	links.AddVeth(t, "v2", "v3")
 	links.AddVeth(t, "v4", "v5")

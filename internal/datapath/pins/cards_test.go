@@ -36,8 +36,11 @@ func newRack(t *testing.T) *rack {
 // add assigns a device the next index, from 2 on.
 func (r *rack) add(name string, device netlink.Link) *netlink.LinkAttrs {
 	a := device.Attrs()
-	a.Name, a.Index = name, 2+len(r.all)
-	a.MTU, a.RawFlags, a.NetNsID = 1500, hasLink, -1
+	a.Name = name
+	a.Index = 2 + len(r.all)
+	a.MTU = 1500
+	a.RawFlags = hasLink
+	a.NetNsID = -1
 
 	r.all = append(r.all, device)
 	r.features[a.Index] = driverRuns | driverRedirect
@@ -84,11 +87,16 @@ func (r *rack) devices() *Devices {
 
 func TestDriversWithRules(t *testing.T) {
 	r := newRack(t)
-	vmware, intel := r.card("vmware", "vmxnet3"), r.card("intel", "ice")
+	vmware := r.card("vmware", "vmxnet3")
+	intel := r.card("intel", "ice")
 	mixed := r.master("mixed", &netlink.Bond{}, r.card("p1", "ice"), r.card("p2", "vmxnet3"))
-	fits, jumbo := r.card("fits", "mlx5_core"), r.card("jumbo", "mlx5_core")
+	fits := r.card("fits", "mlx5_core")
+	jumbo := r.card("jumbo", "mlx5_core")
 	jumboBond := r.master("bond", &netlink.Bond{}, r.card("p3", "mlx5_core"))
-	fits.MTU, jumbo.MTU, jumboBond.MTU, intel.MTU = singleBufferMTU(), singleBufferMTU()+1, 100_000, 100_000
+	fits.MTU = singleBufferMTU()
+	jumbo.MTU = singleBufferMTU() + 1
+	jumboBond.MTU = 100_000
+	intel.MTU = 100_000
 
 	d := r.devices()
 	got := []Reason{
@@ -103,8 +111,12 @@ func TestDriversWithRules(t *testing.T) {
 
 func TestVirtioWithLargeMTU(t *testing.T) {
 	r := newRack(t)
-	fits, large, other := r.card("eth0", "virtio_net"), r.card("eth1", "virtio_net"), r.card("eth2", "ice")
-	fits.MTU, large.MTU, other.MTU = singleBufferMTU(), singleBufferMTU()+1, 100_000
+	fits := r.card("eth0", "virtio_net")
+	large := r.card("eth1", "virtio_net")
+	other := r.card("eth2", "ice")
+	fits.MTU = singleBufferMTU()
+	large.MTU = singleBufferMTU() + 1
+	other.MTU = 100_000
 	if got := r.devices().Choose(large.Index); got != DropsAtFirst || !got.SparesAttached() {
 		t.Errorf("since Linux 6.3: %q", got)
 	}
@@ -148,7 +160,8 @@ func TestDistrusts(t *testing.T) {
 
 func TestHidesFailedTX(t *testing.T) {
 	r := newRack(t)
-	silent, other := r.card("eth0", "virtio_net"), r.card("eth1", "igb")
+	silent := r.card("eth0", "virtio_net")
+	other := r.card("eth1", "igb")
 
 	d := r.devices()
 	if !d.HidesFailedTX(silent.Index) || d.HidesFailedTX(other.Index) {
@@ -158,8 +171,10 @@ func TestHidesFailedTX(t *testing.T) {
 
 func TestNeedsRelay(t *testing.T) {
 	r := newRack(t)
-	swaps, unknown := r.card("eth0", "igb"), r.card("eth1", "unheard_of")
-	mixed, virtual := r.master("bond0", &netlink.Bond{}, r.card("p1", "igb"), r.card("p2", "bnxt_en")), r.add("v", &netlink.Veth{})
+	swaps := r.card("eth0", "igb")
+	unknown := r.card("eth1", "unheard_of")
+	mixed := r.master("bond0", &netlink.Bond{}, r.card("p1", "igb"), r.card("p2", "bnxt_en"))
+	virtual := r.add("v", &netlink.Veth{})
 
 	d := r.devices()
 	got := []bool{d.needsRelay(swaps.Index), d.needsRelay(unknown.Index), d.needsRelay(mixed.Index), d.needsRelay(virtual.Index)}
@@ -171,12 +186,14 @@ func TestNeedsRelay(t *testing.T) {
 // TestHyperV: the card hands its XDP program to a virtual function, which is its port.
 func TestHyperV(t *testing.T) {
 	r := newRack(t)
-	card, function := r.card("eth0", "hv_netvsc"), r.card("enP1", "mlx5_core")
+	card := r.card("eth0", "hv_netvsc")
+	function := r.card("enP1", "mlx5_core")
 	function.MasterIndex = card.Index
 	bridge := r.master("br0", &netlink.Bridge{}, r.card("eth1", "ice"))
 
 	d := r.devices()
-	if got := d.XDPPorts(card.Index); !slices.Equal(got, []int{function.Index}) || d.Receiver(function.Index) != card.Index {
+	got := d.XDPPorts(card.Index)
+	if !slices.Equal(got, []int{function.Index}) || d.Receiver(function.Index) != card.Index {
 		t.Errorf("the ports are %v, and interface %d receives the function's packets", got, d.Receiver(function.Index))
 	}
 	if got := d.XDPPorts(bridge.Index); len(got) > 0 {
@@ -210,11 +227,17 @@ func TestAdvise(t *testing.T) {
 		{name: "no XDP, before Linux 6.3", driver: "tg3", why: DriverRefused, said: noXDP, want: Advice{Detail: noXDP}},
 		{
 			name: "no XDP", driver: "tg3", why: DriverLacksXDP,
-			change: func(r *rack, card *netlink.LinkAttrs) { r.features[card.Index], card.MTU = 0, 9000 },
+			change: func(r *rack, card *netlink.LinkAttrs) {
+				r.features[card.Index] = 0
+				card.MTU = 9000
+			},
 		},
 		{
 			name: "Google without XDP", driver: "gve", why: DriverLacksXDP,
-			change: func(r *rack, card *netlink.LinkAttrs) { r.features[card.Index], r.queues.Combined = 0, 8 },
+			change: func(r *rack, card *netlink.LinkAttrs) {
+				r.features[card.Index] = 0
+				r.queues.Combined = 8
+			},
 		},
 		{
 			name: "a trunk", driver: "ice", why: CarriesVLANs,
@@ -223,13 +246,18 @@ func TestAdvise(t *testing.T) {
 		},
 		{
 			name: "Mellanox with jumbo frames", driver: "mlx5_core", why: HidesHeaders,
-			change: func(r *rack, card *netlink.LinkAttrs) { card.MTU, r.lro["eth0"] = 9000, true },
-			want:   Advice{"its MTU is above 3498", []string{"ip link set eth0 mtu 3498"}, Auto},
+			change: func(r *rack, card *netlink.LinkAttrs) {
+				card.MTU = 9000
+				r.lro["eth0"] = true
+			},
+			want: Advice{"its MTU is above 3498", []string{"ip link set eth0 mtu 3498"}, Auto},
 		},
 		{
 			name: "Amazon as it comes", driver: "ena", why: DriverLacksXDP,
 			change: func(r *rack, card *netlink.LinkAttrs) {
-				r.features[card.Index], card.MTU, r.queues.Combined = 0, 9001, 8
+				r.features[card.Index] = 0
+				card.MTU = 9001
+				r.queues.Combined = 8
 			},
 			want: Advice{
 				Detail:   "its MTU is above 3498; XDP needs half of the queues of eth0",
@@ -245,7 +273,9 @@ func TestAdvise(t *testing.T) {
 		{
 			name: "Intel with all that it objects to", driver: "ixgbe", why: DriverRefused, said: "invalid argument",
 			change: func(r *rack, card *netlink.LinkAttrs) {
-				card.MTU, r.lro["eth0"], r.cpus = 9000, true, 129
+				card.MTU = 9000
+				r.lro["eth0"] = true
+				r.cpus = 129
 				must.NoError(t, os.WriteFile(filepath.Join(r.buses, "pci/devices/eth0/sriov_numvfs"), []byte("4\n"), 0o644))
 			},
 			want: Advice{

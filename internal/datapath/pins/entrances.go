@@ -64,7 +64,8 @@ func (d *Devices) Entrances(index int) (indexes []int) {
 	if receivesPackets(device, d.All) {
 		indexes = append(indexes, index)
 	}
-	if a := device.Attrs(); (device.Type() == "macvlan" || device.Type() == "ipvlan") && a.NetNsID < 0 && a.Flags&net.FlagUp != 0 {
+	a := device.Attrs()
+	if (device.Type() == "macvlan" || device.Type() == "ipvlan") && a.NetNsID < 0 && a.Flags&net.FlagUp != 0 {
 		indexes = append(indexes, d.Entrances(a.ParentIndex)...)
 	}
 	return indexes

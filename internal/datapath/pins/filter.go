@@ -33,7 +33,8 @@ func addFilter(h TCHook, protocol uint16) error {
 	}
 	for _, f := range present {
 		if filterName(f) == h.Name {
-			filter.Priority, filter.Handle = f.Attrs().Priority, f.Attrs().Handle
+			filter.Priority = f.Attrs().Priority
+			filter.Handle = f.Attrs().Handle
 			return netlink.FilterReplace(filter)
 		}
 	}
@@ -43,7 +44,8 @@ func addFilter(h TCHook, protocol uint16) error {
 	}
 	filter.Priority = h.choosePriority(present)
 	for range 64 {
-		switch err = netlink.FilterAdd(filter); {
+		err = netlink.FilterAdd(filter)
+		switch {
 		case errors.Is(err, unix.EEXIST):
 			filter.Handle++
 		case errors.Is(err, unix.EINVAL): // the priority belongs to another kind of filter, or another protocol

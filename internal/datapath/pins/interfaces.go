@@ -45,7 +45,8 @@ var ErrNoEthernet = errors.New("has no Ethernet header, so Drover can send by it
 // It fails on the first unknown name, or with ErrNoInterface if it finds none. If a named interface is not Ethernet, it
 // returns ErrNoEthernet together with the other named interfaces.
 func DirectorInterfaces(named []string) ([]Interface, error) {
-	if named = NamesOrDefault(named); len(named) > 0 {
+	named = NamesOrDefault(named)
+	if len(named) > 0 {
 		return namedInterfaces(named)
 	}
 	links, err := rtnl.Links()

@@ -60,7 +60,8 @@ func attachmentOf(pin string) (Interface, error) {
 		return a, fmt.Errorf("look up interface %d (%s): %w", index, a.Name, err)
 	default:
 		a.Name = device.Attrs().Name // it may have been renamed
-		a.Mode, a.Hook = XDPMode(device), XDP
+		a.Mode = XDPMode(device)
+		a.Hook = XDP
 	}
 	return a, nil
 }

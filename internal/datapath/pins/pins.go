@@ -77,7 +77,8 @@ func (f Folder) createLocked() (unlock func(), err error) {
 		if err := f.create(); err != nil {
 			return nil, err
 		}
-		if unlock, err = f.Lock(); !errors.Is(err, fs.ErrNotExist) {
+		unlock, err = f.Lock()
+		if !errors.Is(err, fs.ErrNotExist) {
 			return unlock, err
 		}
 	}

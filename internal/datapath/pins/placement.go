@@ -50,7 +50,8 @@ func FindTC(h TCHook, pin string) (Placement, error) {
 			place.add(name)
 		}
 	}
-	place.Before, place.After = slices.Compact(place.Before), slices.Compact(place.After)
+	place.Before = slices.Compact(place.Before)
+	place.After = slices.Compact(place.After)
 	return place, err
 }
 

@@ -42,7 +42,8 @@ func RefuseShared(path string) error {
 	if err != nil {
 		return fmt.Errorf("look at %s: %w", path, err)
 	}
-	owner, why := ownerOf(info), ""
+	owner := ownerOf(info)
+	why := ""
 	switch {
 	case !info.IsDir():
 		why = "is not a folder"
@@ -91,7 +92,8 @@ func lockState() (unlock func(), err error) {
 		if err != nil && !errors.Is(err, fs.ErrExist) && !errors.Is(err, fs.ErrNotExist) {
 			return nil, fmt.Errorf("make the state folder: %w", err)
 		}
-		if unlock, err = LockFolder(StateFolder(), LockWait); !errors.Is(err, fs.ErrNotExist) {
+		unlock, err = LockFolder(StateFolder(), LockWait)
+		if !errors.Is(err, fs.ErrNotExist) {
 			return unlock, err
 		}
 	}

@@ -38,7 +38,8 @@ func TestLockWaitsItsTurn(t *testing.T) {
 	for range 8 {
 		waiting.Go(func() {
 			unlock, err := LockFolder(path, lockTimeout)
-			if note(err); err != nil {
+			note(err)
+			if err != nil {
 				return
 			}
 			time.Sleep(turn) // what it has the lock for

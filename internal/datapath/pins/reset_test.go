@@ -47,13 +47,18 @@ func TestResetIsAwaited(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				r, said, begin := newRack(t), announcements(t), time.Now()
-				port, unplugged := r.card("eth0", "ixgbe"), r.card("eth1", "ixgbe")
+				r := newRack(t)
+				said := announcements(t)
+				begin := time.Now()
+				port := r.card("eth0", "ixgbe")
+				unplugged := r.card("eth1", "ixgbe")
 				bond := r.master("bond0", &netlink.Bond{}, port, unplugged)
-				port.Slave, unplugged.RawFlags = &netlink.BondSlave{AdActorOperPortState: lacpDistributing}, 0
+				port.Slave = &netlink.BondSlave{AdActorOperPortState: lacpDistributing}
+				unplugged.RawFlags = 0
 				want := []string{"attaching XDP to bond0 may reset its link for some seconds", "changed"}
 				if row.noCarrier {
-					port.RawFlags, want = 0, want[1:]
+					port.RawFlags = 0
+					want = want[1:]
 				}
 
 				d := r.devices()
@@ -95,11 +100,15 @@ func portAfter(passed, running, bonded, distributing time.Duration) netlink.Link
 
 func TestLRO(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r, said := newRack(t), announcements(t)
-		first, second := r.card("eth0", "ixgbe"), r.card("eth1", "ixgbe")
+		r := newRack(t)
+		said := announcements(t)
+		first := r.card("eth0", "ixgbe")
+		second := r.card("eth1", "ixgbe")
 		bond := r.master("bond0", &netlink.Bond{}, first, second)
-		front, back := r.vlan("front", bond), r.vlan("back", bond)
-		bridged, other := r.card("eth2", "ixgbe"), r.card("eth3", "ixgbe")
+		front := r.vlan("front", bond)
+		back := r.vlan("back", bond)
+		bridged := r.card("eth2", "ixgbe")
+		other := r.card("eth3", "ixgbe")
 		r.master("br0", &netlink.Bridge{}, bridged)
 		r.lro = map[string]bool{"eth1": true, "eth3": true}
 		r.forwarding = "back"
@@ -116,7 +125,8 @@ func TestLRO(t *testing.T) {
 		}
 
 		d.settings.SetLRO = func(string, bool) error { return nil }
-		if err := d.SetLRO(second.Index, true); err == nil || err.Error() != "turn LRO on for eth1: its driver did not follow" {
+		err := d.SetLRO(second.Index, true)
+		if err == nil || err.Error() != "turn LRO on for eth1: its driver did not follow" {
 			t.Errorf("a request without effect: %v", err)
 		}
 
@@ -130,10 +140,12 @@ func TestLRO(t *testing.T) {
 // TestRelay: a driver that restarts for each new program meets only one, however often ours is replaced.
 func TestRelay(t *testing.T) {
 	const drop, pass = 1, 2
-	f, said := mountedFolder(t), announcements(t)
+	f := mountedFolder(t)
+	said := announcements(t)
 	must.NoError(t, f.create())
 	links.AddVeth(t, "v0", "v1")
-	to, pin := named(t, "v0")[0], f.Pin(LinkName("v0"))
+	to := named(t, "v0")[0]
+	pin := f.Pin(LinkName("v0"))
 
 	r := newRack(t)
 	r.card("v0", "bnxt_en").Index = to.Index

@@ -43,8 +43,10 @@ func TestOrderAtTC(t *testing.T) {
 			f := mountedFolder(t)
 			must.NoError(t, f.create())
 			links.AddVeth(t, "v0", "v1")
-			ours, last := hookOn(t, "v0", "ours"), hookOn(t, "v0", "last")
-			ours.After, last.First = Anchor{f.Pin("partner"), "partner"}, false
+			ours := hookOn(t, "v0", "ours")
+			last := hookOn(t, "v0", "last")
+			ours.After = Anchor{f.Pin("partner"), "partner"}
+			last.First = false
 			for _, h := range []TCHook{
 				hookOn(t, "v0", "early"), hookOn(t, "v0", "partner"), ours, hookOn(t, "v0", "late"), last,
 				hookOn(t, "v0", "ours"), // a new program keeps the place

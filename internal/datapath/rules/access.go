@@ -80,9 +80,11 @@ func DeleteAccess(c AccessChoice) (Count, error) {
 		return Count{}, control.Invalid("source", "expected the number of a rule, ADDRESS or ADDRESS/BITS")
 	}
 	return changeAccess(func(all []lvs.AccessRule) ([]lvs.AccessRule, error) {
-		before, field := len(all), "number"
+		before := len(all)
+		field := "number"
 		if n := c.Number; n == nil {
-			all, field = slices.DeleteFunc(all, func(r lvs.AccessRule) bool { return unmapClient(r.Source) == unmapClient(source) }), "source"
+			all = slices.DeleteFunc(all, func(r lvs.AccessRule) bool { return unmapClient(r.Source) == unmapClient(source) })
+			field = "source"
 		} else if 1 <= *n && *n <= before {
 			all = slices.Delete(all, *n-1, *n)
 		}

@@ -31,7 +31,8 @@ func (s AccessSpec) Rule() (lvs.AccessRule, error) {
 		return r, control.Invalid("action", "%q: expected allow or deny", s.Action)
 	}
 	var err error
-	if r.Source, err = ParsePrefix(s.Source); err != nil || !r.Source.IsValid() {
+	r.Source, err = ParsePrefix(s.Source)
+	if err != nil || !r.Source.IsValid() {
 		return r, control.Invalid("source", "source %q: expected ADDRESS or ADDRESS/BITS", s.Source)
 	}
 	if err := s.destination(&r); err != nil {
@@ -69,7 +70,9 @@ func (s AccessSpec) destination(r *lvs.AccessRule) error {
 		if err != nil || k.Mark != 0 {
 			return control.Invalid("service", "--service %s: expected tcp/VIP:PORT, udp/VIP:PORT, sctp/VIP:PORT or VIP", s.Service)
 		}
-		r.VIP, r.Protocol, r.Port = k.Addr.Addr(), k.Protocol, k.Addr.Port()
+		r.VIP = k.Addr.Addr()
+		r.Protocol = k.Protocol
+		r.Port = k.Addr.Port()
 	}
 	return nil
 }

@@ -35,7 +35,8 @@ func CountConnections(ctx context.Context, f ConnectionFilter) (ConnectionCounts
 	if err != nil {
 		return counts, err
 	}
-	clients, servers := newTally[netip.Addr](), newTally[netip.AddrPort]()
+	clients := newTally[netip.Addr]()
+	servers := newTally[netip.AddrPort]()
 	count := func(c lvs.Connection) bool {
 		counts.Total++
 		counts.States[stateOf(&c)]++
@@ -45,13 +46,16 @@ func CountConnections(ctx context.Context, f ConnectionFilter) (ConnectionCounts
 	}
 	err = active.With(false, func(t active.Table) (err error) {
 		for next := uint32(0); ctx.Err() == nil; {
-			if next, err = m.scan(t, next, count); err != nil || next == 0 {
+			next, err = m.scan(t, next, count)
+			if err != nil || next == 0 {
 				return err
 			}
 		}
 		return ctx.Err()
 	})
-	counts.Clients, counts.Servers, counts.Margin = clients.top(m.limit), servers.top(m.limit), max(clients.margin, servers.margin)
+	counts.Clients = clients.top(m.limit)
+	counts.Servers = servers.top(m.limit)
+	counts.Margin = max(clients.margin, servers.margin)
 	return counts, err
 }
 
@@ -74,7 +78,8 @@ type tally[A address[A]] struct {
 func newTally[A address[A]]() *tally[A] { return &tally[A]{counts: map[A]int{}} }
 
 func (t *tally[A]) add(a A) {
-	if t.counts[a]++; len(t.counts) <= tallySize {
+	t.counts[a]++
+	if len(t.counts) <= tallySize {
 		return
 	}
 	t.margin++

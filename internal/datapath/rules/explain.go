@@ -105,7 +105,8 @@ func explanationOf(q datapath.Query, e *datapath.Explanation) Explanation {
 		row.Connection = fmt.Sprintf("none: it opens one, to %s", serverSide(e.Created))
 	}
 	if e.Service != nil {
-		row.Service, row.Scheduler = e.Service.Text(), e.Service.Scheduler
+		row.Service = e.Service.Text()
+		row.Scheduler = e.Service.Scheduler
 	}
 	for _, r := range e.Marks {
 		row.MarkRules = append(row.MarkRules, FormatMark(r))

@@ -46,10 +46,12 @@ func TestReadingStopsAtTheLimit(t *testing.T) {
 
 // TestTallyInAFlood: a heavy client shows among more addresses than a tally remembers.
 func TestTallyInAFlood(t *testing.T) {
-	tally, heavy := newTally[netip.Addr](), netip.MustParseAddr("203.0.113.7")
+	tally := newTally[netip.Addr]()
+	heavy := netip.MustParseAddr("203.0.113.7")
 	const flood, each = 4 * tallySize, 1000
 	for i := range flood {
-		if tally.add(documentation(i)); i%each == 0 {
+		tally.add(documentation(i))
+		if i%each == 0 {
 			tally.add(heavy)
 		}
 		if len(tally.counts) > tallySize {
@@ -57,7 +59,8 @@ func TestTallyInAFlood(t *testing.T) {
 		}
 	}
 	top := tally.top(1)[0]
-	if missed := flood/each - top.Connections; top.Address != heavy.String() || missed < 0 || missed > tally.margin || tally.margin > 4 {
+	missed := flood/each - top.Connections
+	if top.Address != heavy.String() || missed < 0 || missed > tally.margin || tally.margin > 4 {
 		t.Errorf("%+v with a margin of %d, want %s with %d", top, tally.margin, heavy, flood/each)
 	}
 }

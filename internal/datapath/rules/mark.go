@@ -51,7 +51,8 @@ func (s MarkSpec) rule() (r lvs.MarkRule, err error) {
 		r.Mask = *s.Mask
 	}
 	var ok bool
-	if r.Protocol, ok = protocols[s.Protocol]; !ok {
+	r.Protocol, ok = protocols[s.Protocol]
+	if !ok {
 		return r, control.Invalid("protocol", "--proto %s: expected tcp, udp or sctp", s.Protocol)
 	}
 	if s.Family != 0 && s.Family != lvs.IPv4 && s.Family != lvs.IPv6 {

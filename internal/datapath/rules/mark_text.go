@@ -41,7 +41,9 @@ func (f *MarkFlags) Rule() (lvs.MarkRule, error) {
 		return lvs.MarkRule{}, control.Invalid("family", "--family %s: expected 4 or 6", f.family)
 	}
 	spec := f.spec
-	spec.Mark, spec.Mask, spec.Family = &value, &mask, family
+	spec.Mark = &value
+	spec.Mask = &mask
+	spec.Family = family
 	return spec.rule()
 }
 

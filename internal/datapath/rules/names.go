@@ -45,7 +45,8 @@ func (n ServerName) Parse() (lvs.ServiceKey, netip.AddrPort, error) {
 	}
 	addr, err := netip.ParseAddrPort(n.Server)
 	if alone, errAlone := netip.ParseAddr(n.Server); errAlone == nil && k.Mark != 0 { // a mark's servers seldom have a port
-		addr, err = netip.AddrPortFrom(alone, 0), nil
+		addr = netip.AddrPortFrom(alone, 0)
+		err = nil
 	}
 	if err != nil || addr.Addr().Zone() != "" {
 		return k, addr, control.Invalid("server", "server %q: expected RIP:PORT, or [RIP]:PORT for IPv6", n.Server)

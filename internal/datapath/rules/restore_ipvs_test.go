@@ -43,7 +43,8 @@ func TestRestoreNamesTheLineThatNeedsBPF(t *testing.T) {
 }
 
 func TestRestoreRecognizesIpvsadmSave(t *testing.T) {
-	if _, err := ReadSaved("", strings.NewReader("-A -t 192.0.2.100:80 -s rr\n")); err == nil || !strings.Contains(err.Error(), "drover ipvsadm -R") {
+	_, err := ReadSaved("", strings.NewReader("-A -t 192.0.2.100:80 -s rr\n"))
+	if err == nil || !strings.Contains(err.Error(), "drover ipvsadm -R") {
 		t.Errorf("got %v, want the command that reads it", err)
 	}
 }

@@ -32,7 +32,8 @@ func TestRestoreCutOff(t *testing.T) {
 			t.Errorf("a text that ends with %q is accepted", whole[end-20:end])
 		}
 	}
-	if err := read(whole + whole[:strings.Index(whole, rule)]); err == nil || !strings.Contains(err.Error(), "f is cut off") {
+	err := read(whole + whole[:strings.Index(whole, rule)])
+	if err == nil || !strings.Contains(err.Error(), "f is cut off") {
 		t.Errorf("a second text that is cut off: got %v", err)
 	}
 	for name, text := range map[string]string{

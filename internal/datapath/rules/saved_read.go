@@ -116,7 +116,8 @@ func (s *Saved) readLine(number int, line string) error {
 
 // errorAt prefixes an error with the file name and line number.
 func (s *Saved) errorAt(number int, err error) error {
-	place, status := "line ", http.StatusBadRequest
+	place := "line "
+	status := http.StatusBadRequest
 	if s.name != "" {
 		place = s.name + ":"
 	}
@@ -151,7 +152,8 @@ func sectionOf(word string) (savedSection, error) {
 
 // countUpTo increments *n, and returns an error if it then exceeds limit.
 func countUpTo(n *int, limit int, what string) error {
-	if *n++; *n > limit {
+	*n++
+	if *n > limit {
 		return fmt.Errorf("%d %s: expected at most %d", *n, what, limit)
 	}
 	return nil

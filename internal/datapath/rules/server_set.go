@@ -46,7 +46,9 @@ func nameOf[T comparable](names map[string]T, value T) string {
 func serverSettings(d *lvs.Destination) ServerSettings {
 	s := ServerSettings{Forwarding: d.Forwarding.String(), Weight: d.Weight, Upper: d.Upper, Lower: d.Lower}
 	if d.Forwarding == lvs.Tunnel {
-		s.Tunnel, s.TunnelPort, s.TunnelChecksum = nameOf(tunnels, d.TunnelType), d.TunnelPort, nameOf(checksums, d.TunnelFlags)
+		s.Tunnel = nameOf(tunnels, d.TunnelType)
+		s.TunnelPort = d.TunnelPort
+		s.TunnelChecksum = nameOf(checksums, d.TunnelFlags)
 	}
 	return s
 }
@@ -81,7 +83,9 @@ func (s ServerSettings) readTunnel(d *lvs.Destination) error {
 	case !knownSum, kind == lvs.IPIP && sum != lvs.TunnelNoChecksum, kind == lvs.GRE && sum == lvs.TunnelRemoteChecksum:
 		return control.Invalid("tunnel_checksum", "tunnel_checksum %.40q: expected csum with gue or gre, or remcsum with gue", s.TunnelChecksum)
 	}
-	d.TunnelType, d.TunnelPort, d.TunnelFlags = kind, s.TunnelPort, sum
+	d.TunnelType = kind
+	d.TunnelPort = s.TunnelPort
+	d.TunnelFlags = sum
 	return nil
 }
 

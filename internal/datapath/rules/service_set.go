@@ -94,11 +94,15 @@ func (spec ServiceSpec) service() (lvs.Service, error) {
 
 func readNetmask(s *lvs.Service, text string) (err error) {
 	if s.Family == lvs.IPv6 {
-		if s.PrefixLen, err = strconv.Atoi(cmp.Or(text, "128")); err != nil || s.PrefixLen < 1 || s.PrefixLen > 128 {
+		s.PrefixLen, err = strconv.Atoi(cmp.Or(text, "128"))
+		if err != nil || s.PrefixLen < 1 || s.PrefixLen > 128 {
 			return control.Invalid("netmask", "netmask %.40q: expected a prefix length from 1 to 128", text)
 		}
-	} else if s.Netmask, err = netip.ParseAddr(cmp.Or(text, "255.255.255.255")); err != nil || !s.Netmask.Is4() {
-		return control.Invalid("netmask", "netmask %.40q: expected one such as 255.255.255.0", text)
+	} else {
+		s.Netmask, err = netip.ParseAddr(cmp.Or(text, "255.255.255.255"))
+		if err != nil || !s.Netmask.Is4() {
+			return control.Invalid("netmask", "netmask %.40q: expected one such as 255.255.255.0", text)
+		}
 	}
 	return nil
 }

@@ -64,7 +64,8 @@ func SetTimeouts(n NewTimeouts) ([]Timeout, error) {
 			if i < 0 {
 				return control.Invalid("seconds", "%s has no timeout %.40q", k.Text(), name)
 			}
-			seconds, limit := n.Seconds[name], int(datapath.MaxTimeout/time.Second)
+			seconds := n.Seconds[name]
+			limit := int(datapath.MaxTimeout / time.Second)
 			if seconds < 1 || seconds > limit {
 				return control.Invalid("seconds."+name, "%s %d: expected 1 to %d seconds", name, seconds, limit)
 			}

@@ -78,7 +78,9 @@ func (h *Host) Run(ctx context.Context, script string, stdin io.Reader, stdout i
 	}
 	output := &afterMarker{to: stdout}
 	cmd := exec.CommandContext(ctx, h.command[0], h.command[1:]...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = h.input(script, stdin), output, stderr
+	cmd.Stdin = h.input(script, stdin)
+	cmd.Stdout = output
+	cmd.Stderr = stderr
 	err = cmd.Run()
 	exit, exited := errors.AsType[*exec.ExitError](err)
 	switch {
@@ -108,7 +110,8 @@ func (h *Host) input(script string, stdin io.Reader) io.Reader {
 // failed. It does not wait for stdin to end.
 func (h *Host) Stream(ctx context.Context, script string, stdin io.Reader, stdout, stderr io.Writer) (int, error) {
 	cmd := exec.CommandContext(ctx, h.command[0], h.command[1:]...)
-	cmd.Stdout, cmd.Stderr = &afterMarker{to: stdout}, stderr
+	cmd.Stdout = &afterMarker{to: stdout}
+	cmd.Stderr = stderr
 	pipe, err := cmd.StdinPipe()
 	if err != nil {
 		return 0, err
@@ -147,7 +150,8 @@ type bounded struct {
 }
 
 func (b *bounded) Write(p []byte) (int, error) {
-	if b.full = b.full || b.text.Len()+len(p) > maxOutput; b.full {
+	b.full = b.full || b.text.Len()+len(p) > maxOutput
+	if b.full {
 		return 0, io.ErrShortWrite
 	}
 	return b.text.Write(p)
@@ -175,7 +179,8 @@ func tail(f *os.File, otherwise string) string {
 	if size > maxMessage {
 		text = text[strings.IndexByte(text, '\n')+1:]
 	}
-	if text = strings.TrimSpace(sudoNoise.ReplaceAllString(text, "")); text == "" {
+	text = strings.TrimSpace(sudoNoise.ReplaceAllString(text, ""))
+	if text == "" {
 		return otherwise
 	}
 	return text
@@ -192,7 +197,8 @@ func (w *afterMarker) Write(p []byte) (int, error) {
 	rest := p
 	if !w.found {
 		w.noise = append(w.noise, p...)
-		if _, rest, w.found = bytes.Cut(w.noise, []byte(marker)); !w.found {
+		_, rest, w.found = bytes.Cut(w.noise, []byte(marker))
+		if !w.found {
 			w.noise = w.noise[max(0, len(w.noise)-maxMessage):]
 		}
 	}

@@ -31,7 +31,8 @@ func TestScriptError(t *testing.T) {
 }
 
 func TestEndlessOutput(t *testing.T) {
-	if _, err := Local().Output(t.Context(), "cat /dev/zero"); err == nil || !strings.Contains(err.Error(), "more than 8 MiB") {
+	_, err := Local().Output(t.Context(), "cat /dev/zero")
+	if err == nil || !strings.Contains(err.Error(), "more than 8 MiB") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -57,7 +58,8 @@ func TestDial(t *testing.T) {
 	if out, err := h.Output(t.Context(), "echo hunter2"); out != "hunter2\n" || err != nil {
 		t.Errorf("got %q, %v; want the script's output without the greeting", out, err)
 	}
-	if got := arguments(); !strings.Contains(got, "-F my.conf -- admin@web1 sh -c") || strings.Contains(got, "hunter2") || strings.Contains(got, "Host") {
+	got := arguments()
+	if !strings.Contains(got, "-F my.conf -- admin@web1 sh -c") || strings.Contains(got, "hunter2") || strings.Contains(got, "Host") {
 		t.Errorf("ssh must get the destination, and neither scripts nor options for host keys:\n%s", got)
 	}
 }
@@ -71,7 +73,8 @@ func TestDialFails(t *testing.T) {
 			fakeSSH(t, row.body)
 			d := &Dialer{}
 			defer d.Close()
-			if _, err := d.Dial(t.Context(), "web1"); !errors.Is(err, ErrConnection) || err.Error() != row.want {
+			_, err := d.Dial(t.Context(), "web1")
+			if !errors.Is(err, ErrConnection) || err.Error() != row.want {
 				t.Errorf("got %v, want %s", err, row.want)
 			}
 		})

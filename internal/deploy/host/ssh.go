@@ -51,7 +51,8 @@ func (d *Dialer) Dial(ctx context.Context, destination string) (*Host, error) {
 	}
 	h := through("", "")
 	who, err := h.Output(ctx, "if [ $(id -u) = 0 ]; then echo root; elif command -v sudo >/dev/null; then echo sudo; fi")
-	switch who = strings.TrimSpace(who); {
+	who = strings.TrimSpace(who)
+	switch {
 	case errors.Is(err, exec.ErrNotFound):
 		return nil, errors.New("ssh is not installed here: install openssh-client")
 	case err != nil:

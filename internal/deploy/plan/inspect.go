@@ -53,7 +53,8 @@ func prepare(tasks []Task, verdicts []verdict) {
 		}
 		changes = changes || verdicts[i].needed && !t.Check
 	}
-	if first := slices.IndexFunc(tasks, func(t Task) bool { return t.Prepares }); first >= 0 && verdicts[first].needed {
+	first := slices.IndexFunc(tasks, func(t Task) bool { return t.Prepares })
+	if first >= 0 && verdicts[first].needed {
 		for i, t := range tasks {
 			verdicts[i].needed = verdicts[i].needed || t.Concludes
 		}

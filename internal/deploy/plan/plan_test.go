@@ -92,7 +92,8 @@ func TestRunContinuesAndThenChangesNothing(t *testing.T) {
 
 func TestFile(t *testing.T) {
 	b := newBench(t)
-	one, two := b.file(File{Content: "$(one) \\n'\n", Then: "echo x >>reloads"}), b.file(File{Content: "two", Then: "cat ready"})
+	one := b.file(File{Content: "$(one) \\n'\n", Then: "echo x >>reloads"})
+	two := b.file(File{Content: "two", Then: "cat ready"})
 	path := one.File.Path
 	b.apply("file changed", one)
 	b.apply("", one)
@@ -203,7 +204,8 @@ func TestSlowLockKeepsSecondRunOut(t *testing.T) {
 		unlock, err := Lock(t.Context(), host.Local(), dir, nil)
 		must.NoError(t, err)
 		_, err = Lock(t.Context(), host.Local(), dir, nil)
-		if _, refused := errors.AsType[*host.ScriptError](err); !refused || !strings.Contains(err.Error(), "another drover deploy apply") {
+		_, refused := errors.AsType[*host.ScriptError](err)
+		if !refused || !strings.Contains(err.Error(), "another drover deploy apply") {
 			t.Errorf("a second lock: %v", err)
 		}
 		unlock()

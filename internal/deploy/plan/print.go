@@ -17,7 +17,8 @@ func (p Plan) Commands(destination func(machine string) string) string {
 		fmt.Fprintf(&b, "## %s\n\n", phase.Title)
 		for _, t := range phase.Tasks {
 			from := func(machine, script string) string {
-				switch script = strings.TrimSpace(script); machine {
+				script = strings.TrimSpace(script)
+				switch machine {
 				case t.Machine:
 					return "(\n" + script + "\n)"
 				case Local:
@@ -39,7 +40,8 @@ func (p Plan) Commands(destination func(machine string) string) string {
 			if t.File != nil {
 				script = t.File.commands()
 			}
-			if script = strings.TrimSpace(script); t.Stdin != nil {
+			script = strings.TrimSpace(script)
+			if t.Stdin != nil {
 				script = from(t.Stdin.Machine, t.Stdin.Script) + " | (\n" + script + "\n)"
 			}
 			b.WriteString(script + "\n\n")

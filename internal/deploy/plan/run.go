@@ -69,14 +69,16 @@ func (e *Engine) runTasks(ctx context.Context, phase Phase, machine string) erro
 }
 
 func (e *Engine) runTask(ctx context.Context, phase Phase, t Task) error {
-	event, began := Event{Phase: phase.Title, Machine: t.Machine, Title: t.Title, Outcome: Started}, time.Now()
+	event := Event{Phase: phase.Title, Machine: t.Machine, Title: t.Title, Outcome: Started}
+	began := time.Now()
 	e.report(event)
 	var prelude string
 	if phase.Undoable && !t.Check {
 		prelude = e.noteUndo(t)
 	}
 	output, err := e.retry(ctx, t, prelude)
-	event.Took, event.Outcome = time.Since(began), Changed
+	event.Took = time.Since(began)
+	event.Outcome = Changed
 	switch {
 	case err != nil:
 		event.Outcome = Failed
@@ -86,7 +88,8 @@ func (e *Engine) runTask(ctx context.Context, phase Phase, t Task) error {
 	if t.Show && err == nil {
 		event.Output = output
 	}
-	if e.report(event); err != nil {
+	e.report(event)
+	if err != nil {
 		return &TaskError{t.Machine, t.Title, err}
 	}
 	return nil
@@ -97,7 +100,8 @@ func (e *Engine) retry(ctx context.Context, t Task, prelude string) (output stri
 	for deadline := time.Now().Add(t.Retry); ; {
 		output, err = e.attempt(ctx, t, prelude)
 		_, failed := errors.AsType[*host.ScriptError](err)
-		if again := failed || t.Reconnects && errors.Is(err, host.ErrConnection); !again || !time.Now().Before(deadline) {
+		again := failed || t.Reconnects && errors.Is(err, host.ErrConnection)
+		if !again || !time.Now().Before(deadline) {
 			return output, err
 		}
 		if err := sleep.For(ctx, retryEvery); err != nil {

@@ -104,7 +104,8 @@ func (e *Engine) Try(ctx context.Context, p Plan) error {
 	if len(entries) > 0 {
 		e.lastEntry.Store(entries[0].number)
 	}
-	if err = e.Run(ctx, p); err == nil || ctx.Err() != nil {
+	err = e.Run(ctx, p)
+	if err == nil || ctx.Err() != nil {
 		return err
 	}
 	failure := &UndoError{Cause: err}

@@ -18,7 +18,8 @@ import (
 // were undone, and the error.
 func (b *bench) try(want string, tasks ...Task) string {
 	b.Helper()
-	b.ran, b.Engine = nil, &Engine{Shells: map[string]Shell{"a": host.Local(), Local: nil}, State: b.State, Locks: b.Locks, Report: b.Report}
+	b.ran = nil
+	b.Engine = &Engine{Shells: map[string]Shell{"a": host.Local(), Local: nil}, State: b.State, Locks: b.Locks, Report: b.Report}
 	err := b.Try(b.Context(), Plan{{Undoable: true, Tasks: tasks}})
 	if got := strings.Join(b.ran, ", "); got != want {
 		b.Fatalf("ran %q, want %q; error: %v", got, want, err)
@@ -77,7 +78,8 @@ func TestUndoCoversAKilledRun(t *testing.T) {
 
 func TestDriftIsRepaired(t *testing.T) {
 	b := newBench(t)
-	file, once := b.file(File{Content: "x", Mode: 0o600, Then: "touch link"}), Task{Title: "once", Machine: "a", Script: "touch key", Holds: "[ -e key ]"}
+	file := b.file(File{Content: "x", Mode: 0o600, Then: "touch link"})
+	once := Task{Title: "once", Machine: "a", Script: "touch key", Holds: "[ -e key ]"}
 	file.Holds = "[ -e link ]"
 	b.apply("file changed, once changed", file, once)
 	b.apply("", file, once)
@@ -117,7 +119,8 @@ func TestPrintKeepsASecret(t *testing.T) {
 type rebootingShell struct{ calls int }
 
 func (r *rebootingShell) Run(context.Context, string, io.Reader, io.Writer) error {
-	if r.calls++; r.calls == 1 {
+	r.calls++
+	if r.calls == 1 {
 		return host.ErrConnection
 	}
 	return nil
@@ -134,7 +137,8 @@ func TestReconnects(t *testing.T) {
 
 func TestFailureShowsBothEnds(t *testing.T) {
 	err := newBench(t).apply("t failed", Task{Title: "t", Machine: "a", Script: "seq 30; false"})
-	if got := strings.Join(strings.Fields(err), " "); !strings.Contains(got, "9 10 [5 more lines] 16 17") || !strings.HasSuffix(got, " 30") {
+	got := strings.Join(strings.Fields(err), " ")
+	if !strings.Contains(got, "9 10 [5 more lines] 16 17") || !strings.HasSuffix(got, " 30") {
 		t.Error(got)
 	}
 }

@@ -101,7 +101,8 @@ func throughVIP(s site.Site) []plan.Task {
 	if i := slices.IndexFunc(clients, func(m site.Machine) bool { return !m.Has(site.Director) }); i >= 0 {
 		clients = clients[i : i+1]
 	} else if len(clients) < 2 {
-		clients, call = s.With(site.Director), []string{"from_active"}
+		clients = s.With(site.Director)
+		call = []string{"from_active"}
 	}
 	if s.Persistence == 0 { // otherwise one client reaches one server, and the doctor probes the others through the VIP
 		for _, m := range s.With(site.Web) {

@@ -58,7 +58,8 @@ define( 'WP_HOME', 'http://192.0.2.11' );`, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			folder, saved := t.TempDir(), t.TempDir()
-			client, path := filepath.Join(saved, "client"), filepath.Join(folder, row.file)
+			client := filepath.Join(saved, "client")
+			path := filepath.Join(folder, row.file)
 			fill := func(host string) string {
 				return strings.NewReplacer("_HOST", "_HOST", "HOST", host).Replace(row.text)
 			}
@@ -71,7 +72,8 @@ define( 'WP_HOME', 'http://192.0.2.11' );`, ""},
 				out, err := php.CombinedOutput()
 				return string(out), err
 			}
-			if out, err := run("check"); (err != nil) != (row.refusal != "") || !strings.Contains(out, row.refusal) {
+			out, err := run("check")
+			if (err != nil) != (row.refusal != "") || !strings.Contains(out, row.refusal) {
 				t.Fatalf("check: %v: %s\nwant the refusal %q", err, out, row.refusal)
 			} else if err != nil {
 				return

@@ -57,7 +57,8 @@ func (r *recipe) testAlerts() plan.Plan {
 		const tested = plan.State + "/alerts-tested"
 		task := sendTestAlert()
 		settings := fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, r.AlertMail, r.render("mail.conf", r.Directors[0]), r.webhooks().File.Content)))
-		task.Done, task.Manual = `[ "$(cat `+tested+`)" = `+settings+" ]", task.Script
+		task.Done = `[ "$(cat ` + tested + `)" = ` + settings + " ]"
+		task.Manual = task.Script
 		task.Script += "umask 077\necho " + settings + " >" + tested + "\n"
 		phase.Tasks = append(phase.Tasks, each(r.Directors, task)...)
 	}

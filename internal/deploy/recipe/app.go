@@ -44,13 +44,15 @@ func (r *recipe) installApps() (phases plan.Plan) {
 			})
 		}
 		phase := plan.Phase{Title: "Install the app", Rolling: true, Undoable: r.undoable}
-		if phase.Tasks = append(on(origin, files...), on(r.primary, r.createDatabase(a, origin))...); a.Extra {
+		phase.Tasks = append(on(origin, files...), on(r.primary, r.createDatabase(a, origin))...)
+		if a.Extra {
 			phase.Title = "Install " + a.Host
 			for i := range phase.Tasks {
 				phase.Tasks[i].Title += " for " + a.Host
 			}
 		}
-		if phases = append(phases, phase); a.Kind == site.WordPress { // before the directors start, so that no visitor finds the installer
+		phases = append(phases, phase)
+		if a.Kind == site.WordPress { // before the directors start, so that no visitor finds the installer
 			install := plan.Task{Title: "run WordPress's installer", Script: r.render("wordpress-install.sh", origin)}
 			phases = append(phases, plan.Phase{Title: "Install WordPress", Tasks: on(origin, install)})
 		}
@@ -86,7 +88,8 @@ func (r *recipe) wordPressAddress() plan.Plan {
 	set := func(url string) string {
 		return "mark=" + mark + " url=" + quote(url) + "\n" + r.render("wordpress-address.sh", r.origin)
 	}
-	task.Script, task.Undo = set(r.URL()), set(URL(r.former))
+	task.Script = set(r.URL())
+	task.Undo = set(URL(r.former))
 	return plan.Plan{{Title: "Set the site's address", Undoable: r.undoable, Tasks: on(r.origin, task)}}
 }
 

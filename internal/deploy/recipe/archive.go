@@ -65,7 +65,8 @@ func addFile(out *tar.Writer, path, name string) error {
 	if err != nil {
 		return err
 	}
-	header.Name, header.Format = name, tar.FormatGNU
+	header.Name = name
+	header.Format = tar.FormatGNU
 	if err := out.WriteHeader(header); err != nil || !info.Mode().IsRegular() {
 		return err
 	}

@@ -45,7 +45,8 @@ func (r *recipe) backupStore() plan.Plan {
 			Title: "check the way to the backups", Version: r.Backups, Guard: r.repositoryGuard(), Script: "true\n",
 		})}}
 	}
-	store, holder := r.With(site.Backup)[0], prefer(r.Databases, r.isOld)
+	store := r.With(site.Backup)[0]
+	holder := prefer(r.Databases, r.isOld)
 	host := store.Address.String()
 	if port := r.sshPort(store); port != 22 {
 		host = fmt.Sprintf("[%s]:%d", host, port)
@@ -78,7 +79,8 @@ func (r *recipe) acceptBackups(store site.Machine) plan.Task {
 	for i, m := range r.Databases {
 		name := fmt.Sprint("keys", i+1)
 		task.Inputs = append(task.Inputs, plan.Input{Name: name, Machine: m.Name, Script: survey.BackupKeysScript})
-		keys, variables = append(keys, r.facts[m.Name].BackupKeys...), append(variables, "$"+name)
+		keys = append(keys, r.facts[m.Name].BackupKeys...)
+		variables = append(variables, "$"+name)
 	}
 	known := "keys=" + quote(strings.Join(keys, "\n")) + "\n"
 	task.Done = known + r.render("store-done.sh", store)
@@ -93,9 +95,11 @@ func (r *recipe) acceptBackups(store site.Machine) plan.Task {
 // setAppendOnly returns the task that gives the repository the site's policy. Its Done test reads the policy in force.
 func (r *recipe) setAppendOnly() plan.Task {
 	const command = "/usr/sbin/drover backup append-only /srv/backups/site"
-	title, state := "end append-only, and delete its history", " is not append-only"
+	title := "end append-only, and delete its history"
+	state := " is not append-only"
 	if days := *r.AppendOnly; days > 0 {
-		title, state = "make the backups append-only for "+r.AppendOnlyText(), fmt.Sprintf(" keeps %d day", days)
+		title = "make the backups append-only for " + r.AppendOnlyText()
+		state = fmt.Sprintf(" keeps %d day", days)
 	}
 	return plan.Task{
 		Title:  title,
@@ -119,7 +123,8 @@ func (r *recipe) repositoryGuard() string {
 	case err == nil && place.Scheme == "s3":
 		return "[ -s /etc/drover/s3 ]" + fail("The credentials for S3 are missing.", "Put them into /etc/drover/s3, in the form of ~/.aws/credentials.")
 	case err == nil && place.Scheme == "ssh":
-		place.Scheme, place.Path = "sftp", ""
+		place.Scheme = "sftp"
+		place.Path = ""
 		return "sftp -b /dev/null -o ConnectTimeout=10 " + quote(place) + fail("root can't log in to "+place.Host+", for the backups.", "Give root a key for it, and accept its host key.")
 	}
 	return "[ -d " + quote(r.Backups) + " ]" + fail("The folder "+r.Backups+" for the backups is missing.", "Mount the same folder on each database server.")

@@ -26,7 +26,8 @@ func inFolder(t *testing.T, path string) func(want bool, script string) {
 }
 
 func TestStoreAcceptsExactlyTheServersKeys(t *testing.T) {
-	s, run := newScene(site.Shop, 2), inFolder(t, "/srv/backups")
+	s := newScene(site.Shop, 2)
+	run := inFolder(t, "/srv/backups")
 	task := func(keys ...string) plan.Task {
 		s.edit("rs1", func(f *survey.Facts) { f.BackupKeys = keys })
 		return newRecipe(s.Site, s.facts).acceptBackups(s.Machines[1])
@@ -66,7 +67,8 @@ func TestAppendOnlyPlan(t *testing.T) {
 			s := newScene(site.Shop, 3)
 			s.AppendOnly = row.before
 			s.deployed("rs1")
-			if s.AppendOnly = row.now; row.moved {
+			s.AppendOnly = row.now
+			if row.moved {
 				s.add(site.Backup)
 				s.Machines[2].Roles = []site.Role{site.Web, site.Database}
 			}
@@ -83,7 +85,8 @@ func TestAppendOnlyIsDoneIfTheStoreSaysSo(t *testing.T) {
 		0: "is not append-only.", 1: "is append-only, and keeps 1 day.", 3: "is append-only, and keeps 3 days.",
 		30: "is append-only, and keeps 30 days.", 3650: "is append-only, and keeps 3,650 days.",
 	}
-	s, run := newScene(site.Shop, 2), inFolder(t, "/srv/backups")
+	s := newScene(site.Shop, 2)
+	run := inFolder(t, "/srv/backups")
 	for desired := range answers {
 		s.AppendOnly = &desired
 		done := strings.ReplaceAll(newRecipe(s.Site, s.facts).setAppendOnly().Done, "/usr/sbin/drover", "drover")
@@ -95,8 +98,10 @@ func TestAppendOnlyIsDoneIfTheStoreSaysSo(t *testing.T) {
 }
 
 func TestUpgradeNamesSetuidFiles(t *testing.T) {
-	s, run := newScene(site.Shop, 2), inFolder(t, "/var/www")
-	r, guards := newRecipe(s.Site, s.facts), ""
+	s := newScene(site.Shop, 2)
+	run := inFolder(t, "/var/www")
+	r := newRecipe(s.Site, s.facts)
+	guards := ""
 	for _, task := range r.upgrade(each(s.Machines, plan.Task{}))[1].Tasks {
 		guards += task.Guard
 	}

@@ -43,7 +43,9 @@ func (c Change) Plan() (plan.Plan, error) {
 	between.Closed = between.Closed && slices.ContainsFunc(between.Machines, func(m site.Machine) bool { return c.Facts[m.Name].Applied.Closed })
 	r := newRecipe(between, c.Facts)
 	// The directors get what is new only when the machines are ready for it.
-	r.HTTPS, r.Domain, r.Webhooks = r.former.HTTPS, r.former.Domain, r.former.Webhooks
+	r.HTTPS = r.former.HTTPS
+	r.Domain = r.former.Domain
+	r.Webhooks = r.former.Webhooks
 	if r.VIP6 != r.former.VIP6 {
 		r.VIP6 = netip.Addr{}
 	}

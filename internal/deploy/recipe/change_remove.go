@@ -123,8 +123,9 @@ func (r *recipe) leaveOutOfPools(m site.Machine, skip string) (tasks []plan.Task
 			t.Title = "leave " + m.Name + " out of keepalived.conf"
 			t.Done = fmt.Sprintf("%s[ ! -e %s/pending%s ]\n! grep -qwF %v %[3]s", skip, plan.State, directorFile, m.Address)
 			if slices.Contains(r.Keep, directorFile) {
-				t.File, t.Guard = nil, "echo "+quote(fmt.Sprintf("%s is yours, and still lists %v.\n"+
-					"Run drover agent drain on %s, delete its lines, and run: drover reload", directorFile, m.Address, m.Name))+"\nexit 1"
+				t.File = nil
+				t.Guard = "echo " + quote(fmt.Sprintf("%s is yours, and still lists %v.\n"+
+					"Run drover agent drain on %s, delete its lines, and run: drover reload", directorFile, m.Address, m.Name)) + "\nexit 1"
 			}
 			tasks = append(tasks, t)
 		}

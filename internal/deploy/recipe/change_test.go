@@ -22,7 +22,8 @@ func replaceFirst(machines int, answers bool) Change {
 	s.Machines = slices.Clone(s.Machines)
 	s.add()
 	fresh := s.Machines[machines]
-	s.Machines[0].Address, s.facts["rs1"] = fresh.Address, s.facts[fresh.Name]
+	s.Machines[0].Address = fresh.Address
+	s.facts["rs1"] = s.facts[fresh.Name]
 	s.Machines = s.Machines[:machines]
 	return Change{Site: s.Site, Facts: s.facts, Leaving: []Leaving{{old, answers}}}
 }
@@ -92,7 +93,8 @@ func TestSuccessorComesLast(t *testing.T) {
 func TestLastDirectorStays(t *testing.T) {
 	c := replaceFirst(3, true)
 	c.Site.Machines[1].Roles = []site.Role{site.Web, site.Database}
-	if _, err := c.Plan(); err == nil || !strings.Contains(err.Error(), "rs1 is the last machine with the role director") {
+	_, err := c.Plan()
+	if err == nil || !strings.Contains(err.Error(), "rs1 is the last machine with the role director") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -125,7 +127,8 @@ func TestMovedPrimary(t *testing.T) {
 	s := newScene(site.WordPress, 3)
 	s.deployed("rs2")
 	f := s.facts["rs1"]
-	f.MovedFrom, f.Database.Writable = s.VIP.Prev(), true
+	f.MovedFrom = s.VIP.Prev()
+	f.Database.Writable = true
 	s.facts["rs1"] = f
 	r := newRecipe(s.Site, s.facts)
 	var got []string

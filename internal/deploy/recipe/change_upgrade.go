@@ -49,7 +49,8 @@ func (r *recipe) upgrade(installs []plan.Task) plan.Plan {
 		if m.Has(site.Director) && len(r.Directors) > 1 {
 			tasks = append(tasks, handOverVIPs())
 		}
-		if wait.Title = "wait until it is back"; m.Has(site.Director) {
+		wait.Title = "wait until it is back"
+		if m.Has(site.Director) {
 			wait.Script += hasVRRP
 		}
 		install := installs[i]

@@ -105,7 +105,8 @@ func (r *recipe) checkExisting() error {
 
 func (r *recipe) checkApps() error {
 	for _, a := range r.Apps {
-		if found := a.releases; !slices.Contains(found.Kept, found.Current) && (found.Current > 0 || len(found.Kept) > 1) {
+		found := a.releases
+		if !slices.Contains(found.Kept, found.Current) && (found.Current > 0 || len(found.Kept) > 1) {
 			return fmt.Errorf("%s/current leads to no release. Choose one of %v, and run on %s:\ndrover files switch %s NUMBER",
 				a.ReleaseTree().Path, found.Kept, found.Origin, a.ReleaseTree().Name)
 		}

@@ -33,7 +33,8 @@ func (r *recipe) insiders() (all []string) {
 func (r *recipe) OwnAddresses(m site.Machine) []netip.Addr {
 	own := []netip.Addr{m.Address}
 	for _, a := range r.facts[m.Name].Addresses {
-		if addr := a.Prefix.Addr(); !addr.IsLoopback() && !slices.Contains(r.VIPs(), addr) && !slices.Contains(own, addr) {
+		addr := a.Prefix.Addr()
+		if !addr.IsLoopback() && !slices.Contains(r.VIPs(), addr) && !slices.Contains(own, addr) {
 			own = append(own, addr)
 		}
 	}
@@ -46,7 +47,8 @@ func (r *recipe) OwnAddresses(m site.Machine) []netip.Addr {
 func (r *recipe) redirect(m site.Machine) plan.Task {
 	task := r.withModule("rewrite", r.siteTask("redirect all of port 80 to HTTPS", redirectSite, "redirect", m))
 	if !r.Closed || r.HTTPS == "" {
-		task.Title, task.File.Absent = "serve port 80 again", true
+		task.Title = "serve port 80 again"
+		task.File.Absent = true
 	} else if r.HTTPS == acme && !slices.Contains(r.Keep, proxyFile) {
 		task.Guard += r.render("redirect-guard.sh", m)
 	}

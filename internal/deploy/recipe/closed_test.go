@@ -19,7 +19,8 @@ func TestClosedDirector(t *testing.T) {
 	const allow = "allow 192.0.2.11;allow 192.0.2.12;allow 192.0.2.22;allow 203.0.113.0/24;"
 	for closed, want := range map[bool]string{false: "", true: "no_accept;" + allow + allow} {
 		s := newScene(site.Shop, 2)
-		s.Closed, s.DatabaseClients = closed, []netip.Prefix{netip.MustParsePrefix("203.0.113.0/24")}
+		s.Closed = closed
+		s.DatabaseClients = []netip.Prefix{netip.MustParsePrefix("203.0.113.0/24")}
 		s.edit("rs2", func(f *survey.Facts) {
 			for _, a := range []string{"127.0.0.1/8", "192.0.2.22/24", "192.0.2.12/24", "192.0.2.100/32", "198.51.100.1/24"} {
 				f.Addresses = append(f.Addresses, survey.Address{Prefix: netip.MustParsePrefix(a)})
@@ -53,7 +54,8 @@ func TestRedirectOrder(t *testing.T) {
 		s := newScene(site.Shop, 2)
 		s.deployed("rs1")
 		s.add(site.Web, site.Database)
-		s.Closed, s.HTTPS = row.closed, row.https
+		s.Closed = row.closed
+		s.HTTPS = row.https
 		got := ""
 		for _, task := range s.tasks(t) {
 			if strings.Contains(task.Title, "port 80") || task.File != nil && task.File.Path == directorFile {
@@ -76,8 +78,12 @@ func TestRedirectStrandsNoName(t *testing.T) {
 		"the owner's proxy": {acme, "/etc/drover/proxy.conf", "ServerAlias a.example", false},
 		"a proxy for all":   {"self-signed", "", "ServerAlias a.example", false},
 	} {
-		s, folder := newScene(site.Existing, 2), t.TempDir()
-		s.Closed, s.HTTPS, s.Domain, s.Keep = true, row.https, "www.example.com", []string{row.keep}
+		s := newScene(site.Existing, 2)
+		folder := t.TempDir()
+		s.Closed = true
+		s.HTTPS = row.https
+		s.Domain = "www.example.com"
+		s.Keep = []string{row.keep}
 		must.NoError(t, os.WriteFile(folder+"/sites-enabled", []byte(row.line), 0o600))
 		task := newRecipe(s.Site, s.facts).redirect(s.Machines[0])
 		out, err := exec.Command("sh", "-euc", strings.ReplaceAll(task.Guard, "/etc/apache2", folder)).CombinedOutput()
@@ -91,7 +97,8 @@ func TestRedirectStrandsNoName(t *testing.T) {
 func TestRemovalDoesNotClose(t *testing.T) {
 	for _, before := range []bool{false, true} {
 		c := replaceFirst(3, true)
-		c.Site.Closed, c.Facts["rs2"].Applied.Closed = true, before
+		c.Site.Closed = true
+		c.Facts["rs2"].Applied.Closed = before
 		p, err := c.Plan()
 		must.NoError(t, err)
 		if text := p[2].Tasks[0].File.Content; strings.Contains(text, "allow") != before {

@@ -90,7 +90,8 @@ func (r *recipe) initDatabase(flags string) plan.Task {
 		Title:  "set up replication",
 		Script: fmt.Sprintf("drover %s init%s\ntouch %s\n%s", r.Engine(), flags, replicated, reloadAgent),
 	}
-	if task.Holds = "[ -e " + replicated + " ]\n"; !r.MySQL() {
+	task.Holds = "[ -e " + replicated + " ]\n"
+	if !r.MySQL() {
 		task.Holds += "[ -s /etc/mysql/mariadb.conf.d/90-drover.cnf ]\n"
 	}
 	var servers []string

@@ -41,11 +41,15 @@ func (r *recipe) WebPorts() []uint16 {
 func (v view) Services() (services []service) {
 	for _, port := range v.WebPorts() {
 		web := service{VIP: v.VIP, Port: port, Scheduler: "rr", Interval: "0.5", Persistence: int(v.Persistence.Seconds()), Check: "tcp", QuickProbe: true}
-		if web.Servers = append(addresses(v.Web), v.Servers...); v.App != site.None {
-			web.Check, web.FirstPage = "http", (port == 443) == (v.HTTPS != "") && v.hasSender() && !v.Transition
+		web.Servers = append(addresses(v.Web), v.Servers...)
+		if v.App != site.None {
+			web.Check = "http"
+			web.FirstPage = (port == 443) == (v.HTTPS != "") && v.hasSender() && !v.Transition
 		}
-		if services = append(services, web); v.VIP6.IsValid() {
-			web.VIP, web.Servers = v.VIP6, nil
+		services = append(services, web)
+		if v.VIP6.IsValid() {
+			web.VIP = v.VIP6
+			web.Servers = nil
 			for _, m := range v.Web {
 				web.Servers = append(web.Servers, v.facts[m.Name].Address6(v.VIP6).Addr())
 			}
@@ -113,8 +117,10 @@ func (r *recipe) prepareDirectors() plan.Plan {
 	if r.App == site.None {
 		return nil
 	}
-	early, done := *r, "[ ! -e "+plan.State+"/pending"+directorFile+" ]\n"
-	early.Web, early.HTTPS = only(r.Web, r.isOld), cmp.Or(r.HTTPS, r.former.HTTPS)
+	early := *r
+	done := "[ ! -e " + plan.State + "/pending" + directorFile + " ]\n"
+	early.Web = only(r.Web, r.isOld)
+	early.HTTPS = cmp.Or(r.HTTPS, r.former.HTTPS)
 	expect := func(format string, value any) {
 		done += shell.Quote("grep", "-qwF", fmt.Sprintf(format, value), directorFile) + "\n"
 	}

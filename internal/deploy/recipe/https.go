@@ -41,10 +41,12 @@ func (r *recipe) proxies() plan.Plan {
 		case r.isNew(m):
 			tasks = append(tasks, r.proxyConfig(m, false))
 		case r.HTTPS == acme:
-			begin.Title, begin.Done = "start the proxy, and order certificates", hasCertificates(r.Site)
+			begin.Title = "start the proxy, and order certificates"
+			begin.Done = hasCertificates(r.Site)
 			tasks = append(tasks, begin)
 		case r.HTTPS != "":
-			begin.Title, begin.Done = "start the proxy on port 443", "systemctl --quiet is-active drover-proxy\ngrep -q 'listen 443' "+proxyFile
+			begin.Title = "start the proxy on port 443"
+			begin.Done = "systemctl --quiet is-active drover-proxy\ngrep -q 'listen 443' " + proxyFile
 			tasks = append(tasks, begin)
 		}
 		phase.Tasks = append(phase.Tasks, on(m, tasks...)...)
@@ -60,7 +62,8 @@ func (r *recipe) proxyKeys() plan.Plan {
 	files := []string{"site.key", "site.pem"}
 	create := plan.Task{Title: "make a self-signed certificate", Done: r.render("certificate-done.sh", r.origin), Script: r.render("certificate.sh", r.origin)}
 	if r.HTTPS == acme {
-		create, files = plan.Task{Title: "make the proxies' key", Script: "drover proxy key\n", Done: "[ -s /etc/drover/proxy.key ]"}, []string{"proxy.key"}
+		create = plan.Task{Title: "make the proxies' key", Script: "drover proxy key\n", Done: "[ -s /etc/drover/proxy.key ]"}
+		files = []string{"proxy.key"}
 	}
 	holder := prefer(r.Web, r.has(files...), r.isSource, r.isOld)
 	return plan.Plan{{Title: "Make the key for HTTPS", Rolling: true, Tasks: append(on(holder, create), each(without(r.Web, holder), plan.Task{
@@ -112,8 +115,10 @@ func (r *recipe) behindProxy(m site.Machine) plan.Task {
 	task := plan.Task{Title: "trust the proxy's headers", File: file}
 	if r.WebServer == site.Apache {
 		const link = "/etc/apache2/conf-enabled/drover-proxy.conf"
-		file.Path, task.Holds = "/etc/apache2/conf-available/drover-proxy.conf", "[ -e "+link+" ]\n"
-		file.Then, file.Gone = "a2enconf -q drover-proxy\n"+file.Then, "rm -f "+link+"\n"+file.Gone
+		file.Path = "/etc/apache2/conf-available/drover-proxy.conf"
+		task.Holds = "[ -e " + link + " ]\n"
+		file.Then = "a2enconf -q drover-proxy\n" + file.Then
+		file.Gone = "rm -f " + link + "\n" + file.Gone
 	}
 	return r.withModule("remoteip", task)
 }
@@ -124,7 +129,8 @@ func (r *recipe) stopProxies() plan.Plan {
 		return nil
 	}
 	stop := r.proxyConfig(r.origin, false)
-	stop.Title, stop.File.Absent = "stop the proxy", true
+	stop.Title = "stop the proxy"
+	stop.File.Absent = true
 	return plan.Plan{{Title: "End HTTPS", Undoable: r.undoable, Tasks: each(r.Web, stop,
 		optional("the proxy's arguments", false, proxyArguments()), optional("the trust in the proxy's headers", false, r.behindProxy(r.origin)))}}
 }

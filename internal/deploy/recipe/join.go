@@ -39,7 +39,8 @@ func (r *recipe) copyModel(m site.Machine) []plan.Task {
 
 // admitWebServers checks each new web server before the directors get it.
 func (r *recipe) admitWebServers() plan.Plan {
-	phase, model := plan.Phase{Title: "Try the new web servers"}, r.model()
+	phase := plan.Phase{Title: "Try the new web servers"}
+	model := r.model()
 	for _, m := range only(only(r.Web, r.serves), r.joins) {
 		phase.Tasks = append(phase.Tasks, on(m, plan.Task{
 			Title: "be like " + model.Name, Check: true,

@@ -87,12 +87,17 @@ func (r *recipe) findApps() []app {
 	all := []app{first}
 	for _, e := range r.Extras {
 		a := folderApp(extraPrefix+e.Name, "/var/www/sites/"+e.Name)
-		a.Kind, a.Host, a.source, a.Hosting, a.Extra = site.Folder, e.Domain, e.Folder, e.Hosting, true
+		a.Kind = site.Folder
+		a.Host = e.Domain
+		a.source = e.Folder
+		a.Hosting = e.Hosting
+		a.Extra = true
 		all = append(all, a)
 	}
 	for i := range all {
 		a := &all[i]
-		if a.Name = a.Trees[0].Name; r.App != site.Existing {
+		a.Name = a.Trees[0].Name
+		if r.App != site.Existing {
 			a.releases = r.findReleases(a.Name)
 		}
 	}
@@ -134,7 +139,8 @@ func (r *recipe) Layout() app { return r.Apps[0] }
 // Trees returns the trees of all apps, those of the main app first.
 func (r *recipe) Trees() (all []tree) {
 	for _, a := range r.Apps {
-		if all = append(all, a.Trees...); a.releases.App != "" {
+		all = append(all, a.Trees...)
+		if a.releases.App != "" {
 			all = append(all, a.ReleaseTree())
 		}
 	}

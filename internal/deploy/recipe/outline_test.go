@@ -29,7 +29,8 @@ func outline(t *testing.T, p plan.Plan, withFiles ...string) string {
 	for _, phase := range p {
 		fmt.Fprintln(&text, phase.Title+mark(phase.Rolling, "rolling")+mark(phase.Undoable, "undoable"))
 		var lines []string
-		machines, contents := map[string]string{}, map[string]string{}
+		machines := map[string]string{}
+		contents := map[string]string{}
 		for _, task := range phase.Tasks {
 			line := task.Title + mark(task.Check, "check") + mark(task.Done != "", "done") + mark(task.Holds != "", "holds") +
 				mark(task.Guard != "", "guard") + mark(task.Undo != "", "undo") + mark(task.Retry > 0, "retry")
@@ -47,7 +48,8 @@ func outline(t *testing.T, p plan.Plan, withFiles ...string) string {
 					contents[line] = "      | " + strings.Join(strings.Fields(f.Content), " ") + "\n"
 				}
 				if f.Path == proxyFile && !f.Absent {
-					if _, findings, err := proxyconf.Parse("proxy.conf", f.Content); err != nil || len(findings) > 0 {
+					_, findings, err := proxyconf.Parse("proxy.conf", f.Content)
+					if err != nil || len(findings) > 0 {
 						t.Errorf("%v %v in\n%s", err, findings, f.Content)
 					}
 				}
@@ -67,11 +69,16 @@ func outline(t *testing.T, p plan.Plan, withFiles ...string) string {
 
 // withAllLines adds every line that an owner may add to a running site.
 func (s *scene) withAllLines() {
-	s.Domain, s.HTTPS, s.Closed, s.VIP6 = "new.example", acme, true, netip.MustParseAddr("2001:db8::100")
+	s.Domain = "new.example"
+	s.HTTPS = acme
+	s.Closed = true
+	s.VIP6 = netip.MustParseAddr("2001:db8::100")
 	s.Hosting = site.Hosting{Aliases: []string{"www.example"}, Jobs: []site.Job{{Name: "a", Schedule: "@daily", Command: "echo '%'"}}}
-	s.Extras, s.Install = []site.Extra{{Name: "wiki", Domain: "wiki.example"}}, []string{"php-intl"}
+	s.Extras = []site.Extra{{Name: "wiki", Domain: "wiki.example"}}
+	s.Install = []string{"php-intl"}
 	s.PHP = map[string]string{"post_max_size": "1G", "max_execution_time": "90", "error_reporting": "E_ALL & ~E_NOTICE", "user_agent": "a; ${b}", "docref_ext": ""}
-	s.Mail, s.AlertMail = &site.Mail{Host: "smtp.example", Port: 465, From: "a@example", TLS: true}, []string{"b@example"}
+	s.Mail = &site.Mail{Host: "smtp.example", Port: 465, From: "a@example", TLS: true}
+	s.AlertMail = []string{"b@example"}
 	s.Webhooks = []site.Webhook{{Kind: "feishu", Words: []string{"https://a.example", "key"}}}
 	s.BackupPolicy = site.BackupPolicy{BackupLines: []string{"keep_full 2"}, BackupCopy: "ssh://b@host:2/srv", Recipient: "age1", Identities: []string{"KEY"}}
 	for i, m := range s.Machines {
@@ -111,7 +118,8 @@ func TestOutlines(t *testing.T) {
 	}{
 		"all-lines": {site.Nginx, "self-signed", func(t *testing.T, s *scene) string {
 			s.edit("rs1", func(f *survey.Facts) {
-				f.Files, f.Unsynchronized = []string{"site.pem", "site.key", "drover.ini"}, true
+				f.Files = []string{"site.pem", "site.key", "drover.ini"}
+				f.Unsynchronized = true
 			})
 			s.add(site.Web, site.Database)
 			s.released()
@@ -119,12 +127,14 @@ func TestOutlines(t *testing.T) {
 			return change(t, s, host, "000-drover-redirect.conf", "proxy.conf", "drover.conf", "keepalived.conf", "drover-site.ini", "mail.conf", "webhooks.conf", "drover-site")
 		}},
 		"other-domain": {site.Drover, acme, func(t *testing.T, s *scene) string {
-			s.Domain, s.Extras = "new.example", []site.Extra{{Name: "wiki", Domain: "wiki.example"}}
+			s.Domain = "new.example"
+			s.Extras = []site.Extra{{Name: "wiki", Domain: "wiki.example"}}
 			return change(t, s, "proxy.conf")
 		}},
 		"https-ends": {site.Apache, acme, func(t *testing.T, s *scene) string { s.HTTPS = ""; return change(t, s, host) }},
 		"first-release": {site.Apache, acme, func(t *testing.T, s *scene) string {
-			s.Migrate, s.Writable = "true", []string{"wp-content/cache", "wp-content/debug.log"}
+			s.Migrate = "true"
+			s.Writable = []string{"wp-content/cache", "wp-content/debug.log"}
 			return outline(t, s.releasePlan(t), host, "drover.conf")
 		}},
 		"later-release": {site.Drover, "", func(t *testing.T, s *scene) string { s.released(); return outline(t, s.releasePlan(t), "proxy.conf") }},
@@ -135,9 +145,12 @@ func TestOutlines(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(site.WordPress, 2)
-			s.WebServer, s.HTTPS, s.Domain = row.server, row.https, "old.example"
+			s.WebServer = row.server
+			s.HTTPS = row.https
+			s.Domain = "old.example"
 			s.deployed("rs1")
-			got, file := row.text(t, s), "testdata/"+name+".txt"
+			got := row.text(t, s)
+			file := "testdata/" + name + ".txt"
 			if *update {
 				must.NoError(t, os.WriteFile(file, []byte(got), 0o644))
 			}

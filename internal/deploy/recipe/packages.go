@@ -124,7 +124,8 @@ var (
 
 // copiedPackages returns those of the model. On another release of Debian, PHP has another version.
 func (r *recipe) copiedPackages(m site.Machine) (names []string) {
-	pattern, model := nginxPackage, r.facts[r.model().Name]
+	pattern := nginxPackage
+	model := r.facts[r.model().Name]
 	if r.WebServer == site.Apache {
 		pattern = apachePackage
 	}

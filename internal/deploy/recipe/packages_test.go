@@ -31,7 +31,8 @@ func TestPackagesWaitForLocks(t *testing.T) {
 			}
 		}
 		cmd := exec.Command("sh", "-euc", installMissing)
-		cmd.Dir, cmd.Env = folder, []string{"PATH=" + folder + ":/usr/bin:/bin", "missing=curl", "message=" + message}
+		cmd.Dir = folder
+		cmd.Env = []string{"PATH=" + folder + ":/usr/bin:/bin", "missing=curl", "message=" + message}
 		out, err := cmd.CombinedOutput()
 		calls, _ := os.ReadFile(filepath.Join(folder, "calls"))
 		if got := strings.TrimSpace(fmt.Sprintf("%s%s%v", calls, out, err)); got != want {

@@ -30,6 +30,7 @@ func PagesScript(s site.Site, m site.Machine) string {
 
 // selectApp returns the assignments that make pages.sh fetch the first page of an app.
 func selectApp(s site.Site, kind site.App, host string) string {
-	s.App, s.Domain = kind, host
+	s.App = kind
+	s.Domain = host
 	return fmt.Sprintf("app=%s host=%s url=%s worst=%d", kind, quote(host), quote(URL(s)), WorstStatus(s))
 }

@@ -56,7 +56,8 @@ var bareValue = lazy.Compile(`^(\w+|[A-Z_ &|~^()]*E_[A-Z_ &|~^()]+)$`)
 // phpSettings returns the task for the site's php lines. Their file is read last.
 func (r *recipe) phpSettings(m site.Machine) plan.Task {
 	const folders, link = "/etc/php/*/*/conf.d", "/zz-drover-site.ini"
-	content, names := "; Written by drover deploy, from site.conf.\n", slices.Sorted(maps.Keys(r.PHP))
+	content := "; Written by drover deploy, from site.conf.\n"
+	names := slices.Sorted(maps.Keys(r.PHP))
 	for _, name := range names {
 		value := r.PHP[name]
 		if value != "" && !bareValue.MatchString(value) || name == "session.cookie_samesite" && value != "" { // a bare None means empty

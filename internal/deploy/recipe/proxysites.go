@@ -32,11 +32,13 @@ func (v view) ProxySites() (all []proxySite) {
 			s.TrialRoot = a.rootOf(a.candidate)
 		}
 		if shown.HTTPS != "" {
-			if s.Redirect = a.Host; !a.Extra {
+			s.Redirect = a.Host
+			if !a.Extra {
 				s.Redirect = Host(shown)
 			}
 		}
-		if others := s; !a.Extra && (fromFile != nil || v.WebServer == site.Drover) {
+		others := s
+		if !a.Extra && (fromFile != nil || v.WebServer == site.Drover) {
 			others.Names = []string{"*"}
 			all = append(all, others)
 		}

@@ -74,8 +74,10 @@ func (r *recipe) awaitWhole(title string) plan.Phase {
 		if m.Has(site.Web) {
 			task = r.awaitPools(m)
 		}
-		task.Title, task.Retry = "be in service", settleTime
-		if task.Script += allUp; m.Has(site.Director) {
+		task.Title = "be in service"
+		task.Retry = settleTime
+		task.Script += allUp
+		if m.Has(site.Director) {
 			task.Script += hasVRRP
 		}
 		if m.Has(site.Database) {

@@ -176,7 +176,9 @@ func without(machines []site.Machine, m site.Machine) []site.Machine {
 
 // optional returns a file's task with a title. It writes the file if that is wanted, and removes it otherwise.
 func optional(what string, wanted bool, t plan.Task) plan.Task {
-	if t.Title, t.File.Absent = "write "+what, !wanted; !wanted {
+	t.Title = "write " + what
+	t.File.Absent = !wanted
+	if !wanted {
 		t.Title = "remove " + what
 	}
 	return t

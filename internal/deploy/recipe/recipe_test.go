@@ -44,16 +44,21 @@ func newScene(app site.App, machines int) *scene {
 	s.Machines[machines-1].Roles = append(s.Machines[machines-1].Roles, site.Backup)
 	switch app {
 	case site.Folder:
-		s.Folder, s.Persistence = "/home/me/my site", 30*time.Minute
+		s.Folder = "/home/me/my site"
+		s.Persistence = 30 * time.Minute
 	case site.Existing:
-		s.Folder, s.From = "/var/www", address(12)
+		s.Folder = "/var/www"
+		s.From = address(12)
 		s.edit("rs2", func(f *survey.Facts) {
 			f.Database = survey.Database{Kind: "mariadb", Running: true, Databases: []string{"forum"}}
 			f.DocumentRoots = []string{"/var/www/html"}
 			f.Packages = map[string]string{"apache2": "2", "libapache2-mod-php8.2": "8", "php-bcmath": "8", "phpmyadmin": "5", "vim": "9"}
 		})
 	case site.None:
-		s.WriterVIP, s.ReaderVIP, s.Servers, s.Ports = netip.Addr{}, netip.Addr{}, []netip.Addr{address(21)}, []uint16{80, 25}
+		s.WriterVIP = netip.Addr{}
+		s.ReaderVIP = netip.Addr{}
+		s.Servers = []netip.Addr{address(21)}
+		s.Ports = []uint16{80, 25}
 		for i := range s.Machines {
 			s.Machines[i].Roles = []site.Role{site.Director}
 		}
@@ -76,10 +81,13 @@ func (s *scene) edit(name string, change func(*survey.Facts)) {
 
 // deployed makes the facts those after a complete run, with this primary.
 func (s *scene) deployed(primary string) {
-	before, origin := s.Site, newRecipe(s.Site, s.facts).FirstOrigin()
+	before := s.Site
+	origin := newRecipe(s.Site, s.facts).FirstOrigin()
 	for name := range s.facts {
 		s.edit(name, func(f *survey.Facts) {
-			f.Applied, f.Drover.Member, f.Origin = &before, true, origin
+			f.Applied = &before
+			f.Drover.Member = true
+			f.Origin = origin
 			f.Database = survey.Database{Kind: "mariadb", Running: true, Managed: true, Writable: name == primary, Databases: []string{"blog"}}
 		})
 	}
@@ -127,7 +135,10 @@ func TestEveryVariant(t *testing.T) {
 		for _, web := range []string{site.Apache, site.Nginx} {
 			for _, https := range []string{"", "self-signed", acme} {
 				s := newScene(app, 3)
-				s.WebServer, s.HTTPS, s.Domain, s.Closed = web, https, "www.example.com", true
+				s.WebServer = web
+				s.HTTPS = https
+				s.Domain = "www.example.com"
+				s.Closed = true
 				titles := map[string]bool{}
 				for _, task := range s.tasks(t) {
 					if id := task.Machine + ": " + task.Title; titles[id] {
@@ -135,9 +146,12 @@ func TestEveryVariant(t *testing.T) {
 					} else {
 						titles[id] = true
 					}
-					scripts[task.Done], scripts[task.Guard], scripts[task.Script] = true, true, true
+					scripts[task.Done] = true
+					scripts[task.Guard] = true
+					scripts[task.Script] = true
 					if task.File != nil {
-						scripts[task.File.Then], scripts[task.File.Foreign] = true, true
+						scripts[task.File.Then] = true
+						scripts[task.File.Foreign] = true
 					}
 					if task.Stdin != nil {
 						scripts[task.Stdin.Script] = true
@@ -160,7 +174,8 @@ func TestEveryVariant(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "keepalived.conf")
 		must.NoError(t, os.WriteFile(path, []byte(strings.Replace(text, "api_user drover-console", "api_user nobody", 1)), 0o644))
 		_, findings, err := parts.Load(path, config.Options{})
-		if findings = slices.DeleteFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Note }); err != nil || len(findings) > 0 {
+		findings = slices.DeleteFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Note })
+		if err != nil || len(findings) > 0 {
 			t.Errorf("%v %v in\n%s", err, findings, text)
 		}
 	}
@@ -179,7 +194,8 @@ func TestQuickProbe(t *testing.T) {
 		"ports, no site": {site.None, "", "80 25", 2},
 	} {
 		s := newScene(row.app, 3)
-		s.HTTPS, s.Machines[0].Roles = row.https, append(s.Machines[0].Roles, site.Web)
+		s.HTTPS = row.https
+		s.Machines[0].Roles = append(s.Machines[0].Roles, site.Web)
 		if text := s.file(t, "rs1", agentFile); !strings.Contains(text, "\n    quiet_ports "+row.ports+"\n") {
 			t.Errorf("%s: want the quiet ports %s in\n%s", name, row.ports, text)
 		}
@@ -203,7 +219,8 @@ func TestClientCheck(t *testing.T) {
 		"one server": {site.Shop, "", 1, ""},
 	} {
 		s := newScene(row.app, max(row.machines, 2))
-		if s.HTTPS = row.https; row.machines == 1 {
+		s.HTTPS = row.https
+		if row.machines == 1 {
 			s.Machines[1].Roles = []site.Role{site.Database, site.Backup}
 		}
 		text := s.file(t, "rs1", "/etc/keepalived/keepalived.conf")
@@ -343,7 +360,8 @@ func TestOnlyAClosedSiteLimitsItsClients(t *testing.T) {
 		for closed, want := range map[bool]int{true: 5000, false: 0} {
 			s.Closed = closed
 			text := s.file(t, "rs2", "/etc/drover/proxy.conf")
-			if c, findings, err := proxyconf.Parse("proxy.conf", text); err != nil || len(findings) > 0 || c.MaxClientRequests != want {
+			c, findings, err := proxyconf.Parse("proxy.conf", text)
+			if err != nil || len(findings) > 0 || c.MaxClientRequests != want {
 				t.Errorf("%v %v in\n%s", err, findings, text)
 			}
 		}
@@ -352,9 +370,12 @@ func TestOnlyAClosedSiteLimitsItsClients(t *testing.T) {
 
 func TestProxyAcceptsACME(t *testing.T) {
 	s := newScene(site.WordPress, 3)
-	s.HTTPS, s.Domain, s.Email = acme, "www.example.com", "me@example.com"
+	s.HTTPS = acme
+	s.Domain = "www.example.com"
+	s.Email = "me@example.com"
 	text := s.file(t, "rs2", "/etc/drover/proxy.conf")
-	if c, findings, err := proxyconf.Parse("proxy.conf", text); err != nil || len(findings) > 0 || len(c.Sites) != 1 || c.Pools[0].Passive == nil {
+	c, findings, err := proxyconf.Parse("proxy.conf", text)
+	if err != nil || len(findings) > 0 || len(c.Sites) != 1 || c.Pools[0].Passive == nil {
 		t.Errorf("%v %v in\n%s", err, findings, text)
 	}
 }

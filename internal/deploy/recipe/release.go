@@ -47,7 +47,8 @@ func (r *recipe) VirtualHosts() []app {
 	all := slices.Clone(r.Apps)
 	for _, a := range r.Apps {
 		if a.candidate > 0 {
-			a.Trial, a.releases.Current = true, a.candidate
+			a.Trial = true
+			a.releases.Current = a.candidate
 			all = append(all, a)
 		}
 	}
@@ -96,7 +97,8 @@ func (x *Releaser) Unshared() plan.Source {
 
 // Stage returns the plan that brings a folder to all servers and runs the migration, and the new release's number.
 func (x *Releaser) Stage(folder string) (plan.Plan, int) {
-	r, a := x.r, x.app
+	r := x.r
+	a := x.app
 	next := slices.Max(append([]int{1}, a.releases.Kept...)) + 1
 	stage := plan.Task{
 		Title: fmt.Sprint("upload release ", next), Done: "false", Stdin: upload(folder),
@@ -123,7 +125,8 @@ func (x *Releaser) Stage(folder string) (plan.Plan, int) {
 func (a app) localFolders() (tasks []plan.Task) {
 	for _, name := range a.Shared() {
 		for excluded := range strings.FieldsSeq(strings.Join(a.Trees[0].Exclude, " ")) {
-			if folder := quote(a.Code + "/" + name); strings.HasPrefix("/"+name+"/", excluded+"/") && !strings.HasSuffix(name, ".log") {
+			folder := quote(a.Code + "/" + name)
+			if strings.HasPrefix("/"+name+"/", excluded+"/") && !strings.HasSuffix(name, ".log") {
 				tasks = append(tasks, plan.Task{Title: "create " + name, Done: "[ -e " + folder + " ]", Script: "runuser -u www-data -- mkdir -p " + folder + "\n"})
 			}
 		}
@@ -136,7 +139,8 @@ const MigrationTitle = "run the migration"
 
 // convert adds the tree for releases beside the shared tree. No file moves, so none that visitors write meanwhile is lost.
 func (x *Releaser) convert() plan.Plan {
-	r, a := x.r, x.app
+	r := x.r
+	a := x.app
 	if a.releases.Current > 0 {
 		return nil
 	}
@@ -165,7 +169,8 @@ func (x *Releaser) serve(title, task string, undoable bool) plan.Phase {
 	phase := plan.Phase{Title: title, Undoable: undoable}
 	for _, m := range x.r.Web {
 		t := x.r.virtualHost(m)
-		t.Title, t.Guard = task, t.Guard+`drover files --help | grep -q '^ *switch ' || { echo "Drover is too old here: apply first."; exit 1; }`
+		t.Title = task
+		t.Guard = t.Guard + `drover files --help | grep -q '^ *switch ' || { echo "Drover is too old here: apply first."; exit 1; }`
 		phase.Tasks = append(phase.Tasks, on(m, t)...)
 	}
 	return phase
@@ -174,10 +179,13 @@ func (x *Releaser) serve(title, task string, undoable bool) plan.Phase {
 // Switch returns the plan that tries a release on each server, and then serves it to the visitors. The link "current" moves
 // after the proof: until then, the next run returns to the old release.
 func (x *Releaser) Switch(to int, proof plan.Plan) plan.Plan {
-	r, a, from := x.r, x.app, x.app.releases.Current
+	r := x.r
+	a := x.app
+	from := x.app.releases.Current
 	a.candidate = to
 	try := x.serve(fmt.Sprintf("Try release %d without visitors", to), "serve it to this machine", true)
-	a.candidate, a.releases.Current = 0, to
+	a.candidate = 0
+	a.releases.Current = to
 	live := x.serve("Switch the web servers", fmt.Sprint("serve release ", to), true)
 	a.releases.Current = from
 	prove := plan.Phase{Title: "Fetch a page from each server"}
@@ -185,7 +193,8 @@ func (x *Releaser) Switch(to int, proof plan.Plan) plan.Plan {
 		pages := PagesScript(r.Site, m) + selectApp(r.Site, a.Kind, a.Host) + "\n"
 		check := plan.Task{Title: "fetch its first page", Check: true, Retry: trialTime, Script: pages + r.render("release-try.sh", m)}
 		try.Tasks = append(try.Tasks, on(m, check)...)
-		check.Title, check.Script = "serve the site", pages+"page \"$self\"\n"
+		check.Title = "serve the site"
+		check.Script = pages + "page \"$self\"\n"
 		prove.Tasks = append(prove.Tasks, on(m, check)...)
 	}
 	link := func(n int) string { return fmt.Sprintln("drover files switch", a.ReleaseTree().Name, n) }

@@ -31,7 +31,8 @@ func TestReleasesInTheWay(t *testing.T) {
 		"a kept file":         {func(s *scene) { s.Keep = []string{agentFile} }, "delete its keep line"},
 		"an existing site":    {func(s *scene) { s.App = site.Existing }, "its own virtual hosts"},
 	} {
-		s, previous := newScene(site.WordPress, 2), 0
+		s := newScene(site.WordPress, 2)
+		previous := 0
 		s.deployed("rs1")
 		row.change(s)
 		x, err := NewReleaser(s.Site, s.facts, "")
@@ -46,7 +47,8 @@ func TestReleasesInTheWay(t *testing.T) {
 
 // TestUnshared runs the script on a shared tree, and on a release that shares more than the next one would.
 func TestUnshared(t *testing.T) {
-	s, www := newScene(site.WordPress, 2), t.TempDir()
+	s := newScene(site.WordPress, 2)
+	www := t.TempDir()
 	s.Writable = []string{"it's/a", "it's/a/inner"}
 	s.deployed("rs1")
 	for _, name := range []string{"index.php", "wp-config.php", "wp-content/uploads/a", "wp-content/cache/a", "debug.log", "it's/a/x", "it's/ab"} {
@@ -59,7 +61,8 @@ func TestUnshared(t *testing.T) {
 	}
 	for _, want := range []string{"[ ./index.php ./it's/ab]", "[ ./it's/ab]"} {
 		out, err := exec.Command("sh", "-euc", strings.ReplaceAll(x.Unshared().Script, "/var/www", www)).CombinedOutput()
-		if got := fmt.Sprint(slices.Sorted(strings.SplitSeq(string(out), "\x00"))); got != want || err != nil {
+		got := fmt.Sprint(slices.Sorted(strings.SplitSeq(string(out), "\x00")))
+		if got != want || err != nil {
 			t.Errorf("got %s and %v, want %s", got, err, want)
 		}
 		write(t, www+"/releases/blog/current/app/index.php", "", 0o644)
@@ -94,7 +97,8 @@ func TestNewServerIsLikeTheOthers(t *testing.T) {
 	}
 	s.PHP = map[string]string{"set": "1"}
 	script := "profile() { echo a=1; echo b=1; }\ntheirs='a=1\nb=s3cret\nextension=gmp.so\nset=2'\n" + newRecipe(s.Site, s.facts).render("likeness.sh", s.Machines[0])
-	if out, err := exec.Command("sh", "-euc", script).CombinedOutput(); err == nil || !strings.Contains(string(out), "in:\nb\nextension=gmp.so\nSet") {
+	out, err := exec.Command("sh", "-euc", script).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "in:\nb\nextension=gmp.so\nSet") {
 		t.Errorf("got %v: %s", err, out)
 	}
 }
@@ -113,7 +117,8 @@ func TestRebootNeedsAConfirmedDrain(t *testing.T) {
 	s := newScene(site.Shop, 2)
 	script := `drover() { echo "$0"; false; }; ` + newRecipe(s.Site, s.facts).render("drain-to-reboot.sh", s.Machines[0])
 	for said, goesOn := range map[string]bool{"a still has open connections": true, "a can't spare this server": true, "a has not confirmed the drain": false} {
-		if out, err := exec.Command("sh", "-euc", script, said).Output(); (err == nil) != goesOn || string(out) != said+"\n" {
+		out, err := exec.Command("sh", "-euc", script, said).Output()
+		if (err == nil) != goesOn || string(out) != said+"\n" {
 			t.Errorf("%s: %q, %v", said, out, err)
 		}
 	}

@@ -13,7 +13,8 @@ import (
 // records go last, so the next run finds a machine that is half done.
 func Remove(s site.Site, facts survey.Machines, machines []site.Machine) (plan.Plan, []string) {
 	r := newRecipe(s, facts)
-	stop, remove := plan.Phase{Title: "Stop serving"}, plan.Phase{Title: "Remove the site"}
+	stop := plan.Phase{Title: "Stop serving"}
+	remove := plan.Phase{Title: "Remove the site"}
 	for _, m := range machines {
 		stop.Tasks = append(stop.Tasks, on(m, plan.Task{Title: "stop Drover and the jobs", Done: "false", Script: r.render("stop.sh", m)})...)
 		remove.Tasks = append(remove.Tasks, on(m, plan.Task{

@@ -30,7 +30,8 @@ func (r *recipe) changeWebServers() plan.Plan {
 		if len(r.Install) > 0 {
 			tasks = append(tasks, aptTask("install "+strings.Join(r.Install, ", "), "reload="+quote(reload)+"\n"+tryMissing, r.Install))
 		}
-		if tasks = append(tasks, r.webTasks(m)...); r.hasProxy() {
+		tasks = append(tasks, r.webTasks(m)...)
+		if r.hasProxy() {
 			tasks = append(tasks, r.proxyConfig(m, false), unit("start the proxy", "drover-proxy"))
 		}
 		return tasks
@@ -44,7 +45,8 @@ func (r *recipe) inTurn(title string, tasks func(site.Machine) []plan.Task) plan
 	running := r.Site // the name of a new site still leads to the main app
 	running.Extras = slices.DeleteFunc(slices.Clone(r.Extras), func(e site.Extra) bool { return !slices.Contains(r.former.Names(), e.Domain) })
 	for _, m := range slices.Backward(only(only(r.Web, r.serves), r.isOld)) {
-		pages, drain := PagesScript(r.Site, m), "touch "+drained+"\n"+r.render("drain.sh", m)
+		pages := PagesScript(r.Site, m)
+		drain := "touch " + drained + "\n" + r.render("drain.sh", m)
 		leave := plan.Task{
 			Title: "leave the pools", Prepares: true, Done: "false", Manual: "drover agent drain --keep-roles",
 			Script: PagesScript(running, m) + "each_app list_if_good >>" + drained + "\n" + drain,
@@ -56,8 +58,12 @@ func (r *recipe) inTurn(title string, tasks func(site.Machine) []plan.Task) plan
 			Script: pages + "good=$(cat " + drained + ")\neach_app page \"$self\"\n",
 		}
 		enter := r.awaitPools(m)
-		enter.Title, enter.Check, enter.Done, enter.Undo = "enter the pools", false, isServing, drain
-		enter.Concludes, enter.Manual = true, "drover agent drain --cancel"
+		enter.Title = "enter the pools"
+		enter.Check = false
+		enter.Done = isServing
+		enter.Undo = drain
+		enter.Concludes = true
+		enter.Manual = "drover agent drain --cancel"
 		enter.Script = "drover agent drain --cancel >/dev/null\n" + enter.Script + "rm " + drained + "\n"
 		phase.Tasks = slices.Concat(phase.Tasks, on(m, leave), on(m, tasks(m)...), on(m, prove, enter))
 	}

@@ -45,7 +45,8 @@ func TestLeavingAddsNoService(t *testing.T) {
 	for _, applied := range []bool{false, true} {
 		s := newScene(site.Shop, 4)
 		s.deployed("rs1")
-		if s.withAllLines(); applied {
+		s.withAllLines()
+		if applied {
 			s.deployed("rs1")
 		}
 		c := Change{Site: s.Site, Facts: s.facts, Leaving: []Leaving{{s.Machines[2], true}}}

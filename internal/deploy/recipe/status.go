@@ -10,7 +10,8 @@ import (
 // ProblemsScript returns a script that prints a line for each problem of a machine that the directors can't see. It runs
 // without set -e.
 func ProblemsScript(s site.Site, facts survey.Machines, m site.Machine) string {
-	r, script := newRecipe(s, facts), ":\n"
+	r := newRecipe(s, facts)
+	script := ":\n"
 	expect := func(test, format string, args ...any) {
 		script += test + " || echo " + quote(fmt.Sprintf(format, args...)) + "\n"
 	}

@@ -50,7 +50,8 @@ func (r *recipe) repair() plan.Plan {
 // restoreFile returns a task that brings a deleted file back as deploy has last written it. The file's own task then
 // reloads it, since it counts as pending.
 func restoreFile(file, otherwise string) plan.Task {
-	written, pending := plan.State+"/files"+file, plan.State+"/pending"+file
+	written := plan.State + "/files" + file
+	pending := plan.State + "/pending" + file
 	return plan.Task{
 		Title: "restore " + path.Base(file), Done: "[ -e " + file + " ]",
 		Script: fmt.Sprintf("mkdir -p %s\ncp -p %s %s && cp -p %[2]s %[4]s || %s\n", path.Dir(file), written, pending, file, otherwise),
@@ -70,7 +71,8 @@ func (r *recipe) consoles() plan.Plan {
 // clocks starts a time service on each machine, unless something else sets its clock, such as a container's host.
 // The survey has accepted a wrong clock without such a service, so the run waits for it.
 func (r *recipe) clocks() plan.Plan {
-	start, wait := plan.Phase{Title: "Synchronize the clocks"}, plan.Phase{Title: "Compare the clocks"}
+	start := plan.Phase{Title: "Synchronize the clocks"}
+	wait := plan.Phase{Title: "Compare the clocks"}
 	for _, m := range r.Machines {
 		f := r.facts[m.Name]
 		if !f.LacksTimeService() {

@@ -17,7 +17,8 @@ func TestPlansByKindOfSite(t *testing.T) {
 		"pair": newScene(site.Shop, 2), "nginx": newScene(site.Shop, 3), "drover": newScene(site.Shop, 3),
 		"folder": newScene(site.Folder, 3), "existing": newScene(site.Existing, 3), "wiki": newScene(site.Shop, 3), "single": newScene(site.Shop, 3),
 	}
-	kinds["nginx"].WebServer, kinds["drover"].WebServer = site.Nginx, site.Drover
+	kinds["nginx"].WebServer = site.Nginx
+	kinds["drover"].WebServer = site.Drover
 	kinds["wiki"].Extras = []site.Extra{{Name: "wiki", Domain: "wiki.example"}}
 	kinds["single"].Machines[1].Roles = []site.Role{site.Web, site.Database}
 	reboot := func(r *recipe) string { return fmt.Sprint(Reboot(r.Site, r.facts, r.Machines[:1])) }
@@ -38,11 +39,13 @@ func TestPlansByKindOfSite(t *testing.T) {
 	} {
 		var got []string
 		for name, s := range kinds {
-			if s.deployed("rs1"); strings.Contains(row.script(newRecipe(s.Site, s.facts)), row.text) {
+			s.deployed("rs1")
+			if strings.Contains(row.script(newRecipe(s.Site, s.facts)), row.text) {
 				got = append(got, name)
 			}
 		}
-		if slices.Sort(got); strings.Join(got, " ") != row.want {
+		slices.Sort(got)
+		if strings.Join(got, " ") != row.want {
 			t.Errorf("%s: got %v, want [%s]", row.text, got, row.want)
 		}
 	}
@@ -60,13 +63,15 @@ func TestWordPressKeepsItsOwnersAddress(t *testing.T) {
 }
 
 func TestSourceRestsWhileOthersCopy(t *testing.T) {
-	s, copies := newScene(site.Existing, 3), 0
+	s := newScene(site.Existing, 3)
+	copies := 0
 	for _, phase := range newRecipe(s.Site, s.facts).newWebServers() {
 		for _, task := range phase.Tasks {
 			if task.Stdin == nil {
 				continue
 			}
-			if copies++; slices.Contains(plan.Machines(phase.Tasks), task.Stdin.Machine) {
+			copies++
+			if slices.Contains(plan.Machines(phase.Tasks), task.Stdin.Machine) {
 				t.Errorf("%s changes while %s reads from it", task.Stdin.Machine, task.Machine)
 			}
 		}

@@ -137,7 +137,8 @@ func (r *recipe) virtualHost(m site.Machine) plan.Task {
 // withModule has a file's task enable a module, if the web server is Apache.
 func (r *recipe) withModule(name string, t plan.Task) plan.Task {
 	if r.WebServer == site.Apache {
-		t.File.Then, t.Holds = "a2enmod -q "+name+"\n"+t.File.Then, t.Holds+"[ -e /etc/apache2/mods-enabled/"+name+".load ]\n"
+		t.File.Then = "a2enmod -q " + name + "\n" + t.File.Then
+		t.Holds = t.Holds + "[ -e /etc/apache2/mods-enabled/" + name + ".load ]\n"
 	}
 	return t
 }
@@ -145,7 +146,8 @@ func (r *recipe) withModule(name string, t plan.Task) plan.Task {
 // siteTask returns the task for an enabled site of Apache or nginx, from the template for that server.
 func (r *recipe) siteTask(title, name, template string, m site.Machine) plan.Task {
 	folder := "/etc/" + r.Service()
-	file, link := "/sites-available/"+name+".conf", folder+"/sites-enabled/"+name+".conf"
+	file := "/sites-available/" + name + ".conf"
+	link := folder + "/sites-enabled/" + name + ".conf"
 	return plan.Task{Title: title, Holds: "[ " + link + " -ef " + folder + file + " ]\n", File: &plan.File{
 		Path: folder + file, Content: r.render(template+"."+r.Service(), m),
 		Then: "ln -sf .." + file + " " + link + "\n" + r.reloadWeb(), Gone: "rm -f " + link + "\n" + r.reloadWeb(),

@@ -57,7 +57,8 @@ func readRelay(m *Mail, l *keyword.Line) (err error) {
 	if len(words) == 0 || len(words) > 2 {
 		return errors.New("expected HOST [PORT]")
 	}
-	if m.Host, err = parseHost(words[0]); err == nil && len(words) == 2 {
+	m.Host, err = parseHost(words[0])
+	if err == nil && len(words) == 2 {
 		m.Port, err = ParsePort(words[1])
 	}
 	m.Port = cmp.Or(m.Port, 587)

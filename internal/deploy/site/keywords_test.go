@@ -24,7 +24,8 @@ func TestKeywordsPage(t *testing.T) {
 	must.NoError(t, err)
 	start, _, _ := strings.Cut(string(page), "\n| keyword")
 	want := bytes.NewBufferString(start)
-	if keyword.WriteEntries(want, "site.conf", keywords.Entries()); *update {
+	keyword.WriteEntries(want, "site.conf", keywords.Entries())
+	if *update {
 		must.NoError(t, os.WriteFile(path, want.Bytes(), 0o644))
 	} else if want.String() != string(page) {
 		t.Error("docs/reference/site-keywords.md is out of date: run go test ./internal/deploy/site -update")
@@ -68,11 +69,15 @@ func TestOwnersLines(t *testing.T) {
 	must.NoError(t, err)
 	here, _ := os.Getwd()
 	want := smallSite()
-	want.Machines, want.VIP6, want.Domain = got.Machines, netip.MustParseAddr("2001:db8::100"), "example.org"
+	want.Machines = got.Machines
+	want.VIP6 = netip.MustParseAddr("2001:db8::100")
+	want.Domain = "example.org"
 	want.Hosting = Hosting{[]string{"www.example.org"}, []Job{{"tidy", "*/5 0-23/2 1,31 jan mon-fri", "date +%s"}}, []string{"cache", "my files"}, "make", "php 'a b' # $HOME"}
-	want.Install, want.PHP = []string{"php-intl", "g++"}, map[string]string{"error_reporting": "E_ALL & ~E_NOTICE", "memory_limit": "1G"}
+	want.Install = []string{"php-intl", "g++"}
+	want.PHP = map[string]string{"error_reporting": "E_ALL & ~E_NOTICE", "memory_limit": "1G"}
 	want.Mail = &Mail{Host: "smtp.example.org", Port: 587, From: "a@example.org", User: "a", TLS: true, PasswordFile: "/mail"}
-	want.AlertMail, want.Webhooks = []string{"b@example.org"}, []Webhook{{Kind: "feishu", File: here + "/hook"}}
+	want.AlertMail = []string{"b@example.org"}
+	want.Webhooks = []Webhook{{Kind: "feishu", File: here + "/hook"}}
 	want.BackupPolicy = BackupPolicy{BackupLines: []string{"full daily 03:00", "keep_for 30d"}, BackupCopy: "ssh://b@host:22/srv", KeyFile: here + "/key"}
 	want.Extras = []Extra{{"wiki", "wiki.example.org", here + "/wiki", Hosting{Jobs: []Job{{"index", "@daily", "true"}}}}}
 	if diff := cmp.Diff(want, got, addresses); diff != "" {
@@ -134,7 +139,8 @@ func TestSecrets(t *testing.T) {
 			must.NoError(t, os.WriteFile(name, []byte("\ufeff"+text+"\r\n"), 0o600))
 		}
 		err = s.ReadSecrets()
-		if shown := fmt.Sprint(err, s.Record()); (err != nil) != (broken != "") || strings.Contains(shown, "s3cret") || strings.Contains(shown, key.String()) {
+		shown := fmt.Sprint(err, s.Record())
+		if (err != nil) != (broken != "") || strings.Contains(shown, "s3cret") || strings.Contains(shown, key.String()) {
 			t.Errorf("broken %q: %s", broken, shown)
 		}
 		if err == nil && (s.Recipient != key.Recipient().String() || s.Mail.Password != files["mail"] || s.Webhooks[0].Words[1] != "SEC1") {

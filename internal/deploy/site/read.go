@@ -28,8 +28,10 @@ func Read(file string) (Site, error) {
 	var mistakes []error
 	for _, f := range syntax.Shown(append(findings, keywords.Read(&s, statements)...)) {
 		// A line that may be misread must not set up machines. A path may have a curly apostrophe or a long dash.
-		if meant := f.Advice && !f.Misread && slices.Contains(withPaths, f.Keyword); f.Severity != syntax.Note && !meant {
-			f.Severity, f.Advice = syntax.Error, false
+		meant := f.Advice && !f.Misread && slices.Contains(withPaths, f.Keyword)
+		if f.Severity != syntax.Note && !meant {
+			f.Severity = syntax.Error
+			f.Advice = false
 			mistakes = append(mistakes, errors.New(f.String()))
 		}
 	}
@@ -111,7 +113,8 @@ func (s *Site) SetBackups(words []string) (err error) {
 	case s3 || len(words) != 1:
 		return errors.New("expected /FOLDER, ssh://USER@HOST/FOLDER, or s3://BUCKET/PREFIX https://ENDPOINT")
 	}
-	if s.Backups, err = parseRepository(words[0]); err != nil && withPassword.MatchString(words[0]) {
+	s.Backups, err = parseRepository(words[0])
+	if err != nil && withPassword.MatchString(words[0]) {
 		return errPassword
 	}
 	return err

@@ -15,7 +15,8 @@ type record struct {
 
 // Record returns the site as the machines store it: one line of JSON. It leaves out what differs between administrators.
 func (s Site) Record() string {
-	if s.Packages = nil; s.App == Folder {
+	s.Packages = nil
+	if s.App == Folder {
 		s.Folder = ""
 	}
 	text, _ := json.Marshal(record{recordFormat, s}) // these types can't fail

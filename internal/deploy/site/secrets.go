@@ -35,7 +35,8 @@ func (b *BackupPolicy) ReadKey() error {
 	identities, _ := age.ParseIdentities(bytes.NewReader(input.PlainKeys(text)))
 	for _, identity := range identities {
 		if key, ok := identity.(*age.X25519Identity); ok {
-			b.Identities, b.Recipient = append(b.Identities, key.String()), key.Recipient().String()
+			b.Identities = append(b.Identities, key.String())
+			b.Recipient = key.Recipient().String()
 		}
 	}
 	if len(identities) == 0 || len(b.Identities) < len(identities) {
@@ -65,7 +66,8 @@ func (h *Webhook) read() error {
 	if err != nil {
 		return fmt.Errorf("alert_webhook: %w", err)
 	}
-	if h.Words = strings.Fields(text); !hookFile.MatchString(strings.Join(h.Words, " ")) {
+	h.Words = strings.Fields(text)
+	if !hookFile.MatchString(strings.Join(h.Words, " ")) {
 		return fmt.Errorf("alert_webhook %s: expected a URL such as https://chat.example.org/hook, and maybe a secret after it", h.File)
 	}
 	return nil

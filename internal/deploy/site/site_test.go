@@ -49,11 +49,18 @@ func TestReadFillsInDefaults(t *testing.T) {
 
 func TestTextIsReadBack(t *testing.T) {
 	s := smallSite()
-	s.App, s.Folder = Folder, "/home/me/it's my #1 $(site); {a} Bob’s – 站"
-	s.Domain, s.HTTPS, s.Email, s.Backups = "www.example.org", "acme", "a+b@example.org", "s3://bucket/site"
-	s.S3Endpoint, s.Persistence = "https://s3.example.org", time.Hour
-	s.Closed, s.DatabaseClients = true, []netip.Prefix{netip.MustParsePrefix("198.51.100.0/24")}
-	s.Packages, s.Keep = []string{"/tmp/drover_0.3.0_arm64.deb"}, []string{"/etc/a b"}
+	s.App = Folder
+	s.Folder = "/home/me/it's my #1 $(site); {a} Bob’s – 站"
+	s.Domain = "www.example.org"
+	s.HTTPS = "acme"
+	s.Email = "a+b@example.org"
+	s.Backups = "s3://bucket/site"
+	s.S3Endpoint = "https://s3.example.org"
+	s.Persistence = time.Hour
+	s.Closed = true
+	s.DatabaseClients = []netip.Prefix{netip.MustParsePrefix("198.51.100.0/24")}
+	s.Packages = []string{"/tmp/drover_0.3.0_arm64.deb"}
+	s.Keep = []string{"/etc/a b"}
 	got, err := read(t, s.Text())
 	if diff := cmp.Diff(s, got, addresses); diff != "" || err != nil {
 		t.Errorf("%v: %s", err, diff)
@@ -64,8 +71,11 @@ func TestReadAsTyped(t *testing.T) {
 	got, err := read(t, strings.NewReplacer("wordpress", "existing", "director,web,", "director, web, ").Replace(small)+
 		"from 192.0.2.11\nfolder /var/www/\ndomain WWW.Bücher.example.\nbackups ssh://me@host:2222/a@b\n")
 	want := smallSite()
-	want.App, want.From, want.Folder = Existing, want.Machines[0].Address, "/var/www"
-	want.Domain, want.Backups = "www.xn--bcher-kva.example", "ssh://me@host:2222/a@b"
+	want.App = Existing
+	want.From = want.Machines[0].Address
+	want.Folder = "/var/www"
+	want.Domain = "www.xn--bcher-kva.example"
+	want.Backups = "ssh://me@host:2222/a@b"
 	if diff := cmp.Diff(want, got, addresses); diff != "" || err != nil {
 		t.Errorf("%v: %s", err, diff)
 	}
@@ -73,8 +83,10 @@ func TestReadAsTyped(t *testing.T) {
 
 func TestCreateLeavesOnlyAReadableFile(t *testing.T) {
 	for folder, works := range map[string]bool{"/my site": true, "/a${_PWD}b": false, `/a"b`: false} {
-		s, file := smallSite(), t.TempDir()+"/site.conf"
-		s.App, s.Folder = Folder, folder
+		s := smallSite()
+		file := t.TempDir() + "/site.conf"
+		s.App = Folder
+		s.Folder = folder
 		err := s.Create(file)
 		if _, missing := os.Stat(file); (err == nil) != works || (missing == nil) != works {
 			t.Errorf("%s: got %v and %v, want a file: %v", folder, err, missing, works)
@@ -139,7 +151,8 @@ func TestAppendOnly(t *testing.T) {
 		}
 	}
 	_, err := read(t, "vip 192.0.2.100\napp none\nappend_only 30d\nmachine 192.0.2.11 roles director,web")
-	if want := "site.conf: append_only needs backups, and app none has none: delete the line"; err == nil || err.Error() != want {
+	want := "site.conf: append_only needs backups, and app none has none: delete the line"
+	if err == nil || err.Error() != want {
 		t.Errorf("got %v, want %q", err, want)
 	}
 }

@@ -15,7 +15,8 @@ func (s Site) Validate() error {
 		return err
 	}
 	from, listed := s.At(s.From) // its line may go once the site runs
-	none, databases := s.App == None, len(s.With(Database))
+	none := s.App == None
+	databases := len(s.With(Database))
 	// Each role needs the other's block in drover.conf. The web server's silences ARP, and the database's lets PHP on a
 	// director reach the writer VIP.
 	split := slices.ContainsFunc(s.Machines, func(m Machine) bool { return m.Has(Web) != m.Has(Database) })
@@ -69,7 +70,8 @@ func (s Site) validateUnique() error {
 		if name := strings.ToLower(m.Name); name != "" && slices.Contains(names, name) {
 			return fmt.Errorf("two machines have the name %s: give each its own with machine ADDRESS name NAME", m.Name)
 		}
-		addresses, names = append(addresses, m.Address), append(names, strings.ToLower(m.Name))
+		addresses = append(addresses, m.Address)
+		names = append(names, strings.ToLower(m.Name))
 	}
 	seen := map[netip.Addr]bool{}
 	for _, a := range addresses {

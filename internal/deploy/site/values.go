@@ -96,7 +96,8 @@ func parseClosed(text string) (bool, error) {
 // ParseDomain returns a name in DNS as browsers send it: in lower case, with Punycode, and without a dot at its end.
 func ParseDomain(text string) (string, error) {
 	name, err := idna.New(idna.MapForLookup(), idna.VerifyDNSLength(true)).ToASCII(strings.TrimSuffix(text, "."))
-	if _, notAddress := netip.ParseAddr(name); err != nil || notAddress == nil || strings.HasSuffix(name, ".") {
+	_, notAddress := netip.ParseAddr(name)
+	if err != nil || notAddress == nil || strings.HasSuffix(name, ".") {
 		return "", fmt.Errorf("expected a name such as www.example.org, not %q", text)
 	}
 	return name, nil

@@ -26,7 +26,8 @@ func (s Site) Create(name string) error {
 		return err
 	}
 	_, err = file.WriteString(s.Text())
-	if err = errors.Join(err, file.Close()); err == nil {
+	err = errors.Join(err, file.Close())
+	if err == nil {
 		if read, readErr := Read(name); readErr != nil || read.Text() != s.Text() {
 			paths := slices.DeleteFunc(append([]string{s.Folder}, s.Packages...), func(p string) bool { return p == "" || plainValue.MatchString(p) })
 			err = errors.Join(fmt.Errorf("%s can't hold the path %s:\nrename that, or name a link to it", name, strings.Join(paths, " or ")), readErr)
@@ -51,7 +52,8 @@ func (s Site) Text() string {
 	}
 	optional := func(keyword, value, example, comment string) {
 		if value == "" {
-			keyword, value = "# "+keyword, example
+			keyword = "# " + keyword
+			value = example
 		}
 		line(keyword, value, comment)
 	}

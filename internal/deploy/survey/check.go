@@ -106,7 +106,8 @@ func (c *checker) ports() {
 	drover := []string{"drover"}
 	allowed := map[uint16][]string{7420: drover, 7421: drover, 8850: drover}
 	if c.Has(site.Director) {
-		allowed[8443], allowed[8851] = drover, drover
+		allowed[8443] = drover
+		allowed[8851] = drover
 	}
 	if c.Has(site.Web) && c.site.App != site.None {
 		allowed[80] = []string{"apache2", "drover"}
@@ -114,7 +115,8 @@ func (c *checker) ports() {
 			allowed[80] = []string{c.site.WebServer, "drover"}
 		}
 		if c.site.HTTPS != "" {
-			allowed[443], allowed[7443] = drover, drover
+			allowed[443] = drover
+			allowed[7443] = drover
 		}
 	}
 	if c.site.SendsMail(c.Machine) {

@@ -31,14 +31,17 @@ func TestConnect(t *testing.T) {
 	s, all := bare()
 	var f Facts
 	err := f.Connect(t.Context(), firewalled{}, Needed(s, s.Machines[0], all))
-	if got, want := fmt.Sprint(f.Blocked), "[192.0.2.13:7420 192.0.2.13:7421 192.0.2.13:3306]"; got != want || err != nil {
+	got := fmt.Sprint(f.Blocked)
+	want := "[192.0.2.13:7420 192.0.2.13:7421 192.0.2.13:3306]"
+	if got != want || err != nil {
 		t.Errorf("got %s and %v, want %s", got, err, want)
 	}
 }
 
 func TestOnlyNewMachinesAreTried(t *testing.T) {
 	s, all := bare()
-	all["rs1"], all["rs2"] = Facts{Applied: &s}, Facts{Applied: &s}
+	all["rs1"] = Facts{Applied: &s}
+	all["rs2"] = Facts{Applied: &s}
 	s.Machines[2].Roles = []site.Role{site.Web}
 	if got, want := fmt.Sprint(Needed(s, s.Machines[0], all)), "[192.0.2.13:7420 192.0.2.13:7421 192.0.2.13:80]"; got != want {
 		t.Errorf("got %s, want %s", got, want)

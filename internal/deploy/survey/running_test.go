@@ -41,7 +41,8 @@ releases blog rs2 010 10 9 lost+found
 		Drover: Drover{Damaged: true}, Origin: "rs1", FilesKey: "ssh-ed25519 AAAA", Files: []string{"site.pem"}, Profile: []string{"module headers"},
 		Releases: []Releases{{"blog", "rs2", 10, []int{9, 10}}},
 	}
-	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Prefix{}, netip.Addr{})); diff != "" || err != nil {
+	diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Prefix{}, netip.Addr{}))
+	if diff != "" || err != nil {
 		t.Errorf("%v: %s", err, diff)
 	}
 }
@@ -54,16 +55,34 @@ func TestCheckRunningSite(t *testing.T) {
 		change func(*site.Site, *Facts)
 		want   string // the start of the only finding, after whether it stops
 	}{
-		"alike":        {func(*site.Site, *Facts) {}, ""},
-		"more":         {func(_ *site.Site, f *Facts) { f.Profile = []string{"a=1", "extension=gmp.so", "key=s3cret"} }, "false rs2: it differs from rs1 in: gmp.so, key. "},
-		"overridden":   {func(s *site.Site, f *Facts) { f.Profile, s.PHP = []string{"a=2"}, map[string]string{"a": "3"} }, ""},
-		"a new server": {func(_ *site.Site, f *Facts) { f.Profile, f.Applied = []string{"b=1"}, nil }, ""},
-		"zone":         {func(_ *site.Site, f *Facts) { f.Zone = "+0800" }, ""},
-		"zone and job": {func(s *site.Site, f *Facts) { f.Zone, s.Jobs = "+0800", make([]site.Job, 1) }, "true rs2: its time zone"},
-		"no NTP":       {func(_ *site.Site, f *Facts) { f.Unsynchronized, f.Clock = true, 0 }, "false rs2: its clock is 1h0m0s behind"},
-		"a container":  {func(_ *site.Site, f *Facts) { f.Unsynchronized, f.Container, f.Clock = true, true, 0 }, "true rs2: its clock"},
+		"alike": {func(*site.Site, *Facts) {}, ""},
+		"more":  {func(_ *site.Site, f *Facts) { f.Profile = []string{"a=1", "extension=gmp.so", "key=s3cret"} }, "false rs2: it differs from rs1 in: gmp.so, key. "},
+		"overridden": {func(s *site.Site, f *Facts) {
+			f.Profile = []string{"a=2"}
+			s.PHP = map[string]string{"a": "3"}
+		}, ""},
+		"a new server": {func(_ *site.Site, f *Facts) {
+			f.Profile = []string{"b=1"}
+			f.Applied = nil
+		}, ""},
+		"zone": {func(_ *site.Site, f *Facts) { f.Zone = "+0800" }, ""},
+		"zone and job": {func(s *site.Site, f *Facts) {
+			f.Zone = "+0800"
+			s.Jobs = make([]site.Job, 1)
+		}, "true rs2: its time zone"},
+		"no NTP": {func(_ *site.Site, f *Facts) {
+			f.Unsynchronized = true
+			f.Clock = 0
+		}, "false rs2: its clock is 1h0m0s behind"},
+		"a container": {func(_ *site.Site, f *Facts) {
+			f.Unsynchronized = true
+			f.Container = true
+			f.Clock = 0
+		}, "true rs2: its clock"},
 		"NTP in vain": {func(_ *site.Site, f *Facts) {
-			f.Unsynchronized, f.Packages, f.Units = true, map[string]string{"chrony": "4"}, []string{"chrony"}
+			f.Unsynchronized = true
+			f.Packages = map[string]string{"chrony": "4"}
+			f.Units = []string{"chrony"}
 		}, "false rs2: chrony runs, but"},
 		"no IPv6":        {func(_ *site.Site, f *Facts) { f.Addresses6 = address6("2001:db8:1::2/64") }, "true rs2: eth0 has no IPv6 address"},
 		"its own as VIP": {func(_ *site.Site, f *Facts) { f.Addresses6 = address6("2001:db8::1/64") }, "true rs2: the VIP"},
@@ -73,12 +92,14 @@ func TestCheckRunningSite(t *testing.T) {
 		s, all := bare()
 		s.VIP6 = addr("2001:db8::1")
 		for machine, f := range all {
-			if f.Applied, f.Profile, f.Addresses6 = new(site.Site), []string{"a=1"}, address6("2001:db8::2/64"); machine == "rs2" {
+			f.Applied, f.Profile, f.Addresses6 = new(site.Site), []string{"a=1"}, address6("2001:db8::2/64")
+			if machine == "rs2" {
 				row.change(&s, &f)
 			}
 			all[machine] = f
 		}
-		if got := Check(s, all); len(got) != min(1, len(row.want)) || len(got) == 1 && !strings.HasPrefix(fmt.Sprint(got[0].Stops, got[0]), row.want) {
+		got := Check(s, all)
+		if len(got) != min(1, len(row.want)) || len(got) == 1 && !strings.HasPrefix(fmt.Sprint(got[0].Stops, got[0]), row.want) {
 			t.Errorf("%s: got %v, want %q", name, got, row.want)
 		}
 	}
@@ -86,7 +107,8 @@ func TestCheckRunningSite(t *testing.T) {
 
 // The shell's echo would resolve a backslash in the record.
 func TestRecordIsReadAsWritten(t *testing.T) {
-	state, s := t.TempDir(), site.Site{PHP: map[string]string{"a": `\%\n`}}
+	state := t.TempDir()
+	s := site.Site{PHP: map[string]string{"a": `\%\n`}}
 	must.NoError(t, os.WriteFile(state+"/applied.json", []byte(s.Record()), 0o644))
 	loop := regexp.MustCompile(`(?s)for record in.*?done`).FindString(script)
 	out, _ := exec.Command("sh", "-c", "state=$0\n"+loop, state).Output()

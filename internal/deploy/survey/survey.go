@@ -78,7 +78,8 @@ func parse(text string) (Facts, error) {
 		case "kernel":
 			f.Kernel = value
 		case "arch":
-			if f.Arch = architectures[value]; f.Arch == "" {
+			f.Arch = architectures[value]
+			if f.Arch == "" {
 				f.Arch = value
 			}
 		case "system":
@@ -187,14 +188,16 @@ func (f *Facts) addWeb(key, value string, words []string) {
 func (d *Database) add(key, value string) {
 	switch {
 	case key == "dbserver":
-		if d.Kind = "mysql"; strings.Contains(value, "MariaDB") {
+		d.Kind = "mysql"
+		if strings.Contains(value, "MariaDB") {
 			d.Kind = "mariadb"
 		}
 		if m := serverVersion.FindStringSubmatch(value); m != nil {
 			d.Version = m[1]
 		}
 	case key == "read_only":
-		d.Running, d.Writable = true, value == "0"
+		d.Running = true
+		d.Writable = value == "0"
 	case key == "needs_password":
 		d.NeedsPassword = true
 	case value == "drover":
@@ -215,7 +218,9 @@ func appendNew[T comparable](list []T, item T) []T {
 func (f *Facts) Locate(address netip.Addr) {
 	for _, a := range f.Addresses {
 		if a.Prefix.Addr() == address && a.Interface != "lo" {
-			f.Interface, f.Prefix, f.MAC = a.Interface, a.Prefix, a.MAC
+			f.Interface = a.Interface
+			f.Prefix = a.Prefix
+			f.MAC = a.MAC
 		}
 	}
 }
@@ -228,7 +233,8 @@ func (f Facts) Holds(address netip.Addr) bool {
 // Address6 returns the machine's lowest address in the subnet of an IPv6 VIP, or the zero Prefix.
 func (f Facts) Address6(vip netip.Addr) (own netip.Prefix) {
 	for _, a := range f.Addresses6 {
-		if p := a.Prefix; a.Interface == f.Interface && p.Contains(vip) && p.Addr() != vip && (!own.IsValid() || p.Addr().Less(own.Addr())) {
+		p := a.Prefix
+		if a.Interface == f.Interface && p.Contains(vip) && p.Addr() != vip && (!own.IsValid() || p.Addr().Less(own.Addr())) {
 			own = p
 		}
 	}

@@ -39,7 +39,8 @@ database my` + "\x1b" + `shop
 root "/var/www/my site"
 `)
 	got.Locate(addr("192.0.2.11"))
-	prefix, mac := netip.MustParsePrefix("192.0.2.11/24"), "02:00:00:00:02:0b"
+	prefix := netip.MustParsePrefix("192.0.2.11/24")
+	mac := "02:00:00:00:02:0b"
 	want := Facts{
 		Hostname: "web1", Kernel: "6.1.0-28-arm64", Arch: "arm64", System: "debian", Release: "12", Apt: true, Systemd: true,
 		Interface: "eth0", Prefix: prefix, MAC: mac, Addresses: []Address{{"eth0", prefix, mac}},
@@ -49,14 +50,16 @@ root "/var/www/my site"
 		Database:      Database{Kind: "mariadb", Version: "10.11.6", Running: true, Writable: true, Databases: []string{"my?shop"}},
 		DocumentRoots: []string{"/var/www/my site"},
 	}
-	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Prefix{}, netip.Addr{})); diff != "" || err != nil {
+	diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Prefix{}, netip.Addr{}))
+	if diff != "" || err != nil {
 		t.Errorf("%v: %s", err, diff)
 	}
 }
 
 // bare returns a site of three machines, and facts that pass.
 func bare() (site.Site, Machines) {
-	s, all := site.Site{VIP: addr("192.0.2.100"), App: site.WordPress}, Machines{}
+	s := site.Site{VIP: addr("192.0.2.100"), App: site.WordPress}
+	all := Machines{}
 	for i := 1; i <= 3; i++ {
 		m := site.Machine{Address: addr(fmt.Sprint("192.0.2.1", i)), Name: fmt.Sprint("rs", i), Roles: []site.Role{site.Director, site.Web, site.Database}}
 		f := Facts{
@@ -66,7 +69,8 @@ func bare() (site.Site, Machines) {
 			Listeners: []Listener{{80, "apache2"}, {3306, "mariadbd"}},
 		}
 		f.Locate(m.Address)
-		s.Machines, all[m.Name] = append(s.Machines, m), f
+		s.Machines = append(s.Machines, m)
+		all[m.Name] = f
 	}
 	return s, all
 }
@@ -76,28 +80,44 @@ func TestCheck(t *testing.T) {
 		change func(*Facts)
 		want   string // the start of the only finding
 	}{
-		"fine":            {func(*Facts) {}, ""},
-		"no apt":          {func(f *Facts) { f.System, f.Release, f.Apt = "rocky", "9", false }, "stop rs2: rocky 9 has no apt. There deploy will not install"},
-		"no systemd":      {func(f *Facts) { f.Systemd = false }, "stop rs2: systemd is not running"},
-		"Ubuntu":          {func(f *Facts) { f.System, f.Release = "ubuntu", "24.04" }, "stop rs2: deploy is tested on Debian 12 and 13, not on ubuntu 24.04"},
-		"old kernel":      {func(f *Facts) { f.Kernel = "4.9.0" }, "stop rs2: Drover needs Linux 4.18"},
-		"ip_vs":           {func(f *Facts) { f.Kernel = "5.10.0" }, "note rs2: on Linux 5.10.0"},
-		"wrong address":   {func(f *Facts) { f.Interface = "" }, "stop rs2: no interface has the address 192.0.2.12"},
-		"other subnet":    {func(f *Facts) { f.Prefix = netip.MustParsePrefix("192.0.2.12/28") }, "stop rs2: 192.0.2.12 is in 192.0.2.0/28"},
-		"other segment":   {func(f *Facts) { clear(f.Neighbors) }, "stop rs2: rs1 does not answer ARP"},
-		"proxy ARP":       {func(f *Facts) { f.Neighbors[addr("192.0.2.13")] = "router" }, "stop rs2: router answers ARP for rs3"},
-		"VIP in use":      {func(f *Facts) { f.Neighbors[addr("192.0.2.100")] = "printer" }, "stop The VIP 192.0.2.100 is in use: printer"},
-		"VIP of a run":    {func(f *Facts) { f.Neighbors[addr("192.0.2.100")] = "mac1" }, ""},
-		"VIP of the site": {func(f *Facts) { f.Neighbors[addr("192.0.2.100")], f.Applied = "leaving", &site.Site{} }, ""},
-		"VIP is own":      {func(f *Facts) { f.Addresses[0].Prefix = netip.MustParsePrefix("192.0.2.100/24") }, "stop rs2: the VIP 192.0.2.100 is on its eth0"},
-		"port":            {func(f *Facts) { f.Listeners = []Listener{{80, "nginx"}} }, `stop rs2: "nginx" listens on TCP port 80`},
-		"keepalived":      {func(f *Facts) { f.Units = []string{"keepalived"} }, "stop rs2: keepalived is running"},
-		"firewall":        {func(f *Facts) { f.Units = []string{"ufw"} }, "note rs2: ufw is active"},
-		"blocked port":    {func(f *Facts) { f.Blocked = []netip.AddrPort{netip.MustParseAddrPort("192.0.2.13:7420")} }, "stop rs3: rs2 can't reach its TCP port 7420."},
-		"disk":            {func(f *Facts) { f.FreeDisk = 1 << 30 }, "stop rs2: /var/lib has 1024 MiB free"},
-		"disk later":      {func(f *Facts) { f.FreeDisk, f.Begun = 1<<30, true }, ""},
-		"clock":           {func(f *Facts) { f.Clock -= time.Minute }, "stop rs2: its clock is 1m0s behind"},
-		"slow connection": {func(f *Facts) { f.Clock, f.ClockGap = f.Clock+4*time.Second, 3*time.Second }, ""},
+		"fine": {func(*Facts) {}, ""},
+		"no apt": {func(f *Facts) {
+			f.System = "rocky"
+			f.Release = "9"
+			f.Apt = false
+		}, "stop rs2: rocky 9 has no apt. There deploy will not install"},
+		"no systemd": {func(f *Facts) { f.Systemd = false }, "stop rs2: systemd is not running"},
+		"Ubuntu": {func(f *Facts) {
+			f.System = "ubuntu"
+			f.Release = "24.04"
+		}, "stop rs2: deploy is tested on Debian 12 and 13, not on ubuntu 24.04"},
+		"old kernel":    {func(f *Facts) { f.Kernel = "4.9.0" }, "stop rs2: Drover needs Linux 4.18"},
+		"ip_vs":         {func(f *Facts) { f.Kernel = "5.10.0" }, "note rs2: on Linux 5.10.0"},
+		"wrong address": {func(f *Facts) { f.Interface = "" }, "stop rs2: no interface has the address 192.0.2.12"},
+		"other subnet":  {func(f *Facts) { f.Prefix = netip.MustParsePrefix("192.0.2.12/28") }, "stop rs2: 192.0.2.12 is in 192.0.2.0/28"},
+		"other segment": {func(f *Facts) { clear(f.Neighbors) }, "stop rs2: rs1 does not answer ARP"},
+		"proxy ARP":     {func(f *Facts) { f.Neighbors[addr("192.0.2.13")] = "router" }, "stop rs2: router answers ARP for rs3"},
+		"VIP in use":    {func(f *Facts) { f.Neighbors[addr("192.0.2.100")] = "printer" }, "stop The VIP 192.0.2.100 is in use: printer"},
+		"VIP of a run":  {func(f *Facts) { f.Neighbors[addr("192.0.2.100")] = "mac1" }, ""},
+		"VIP of the site": {func(f *Facts) {
+			f.Neighbors[addr("192.0.2.100")] = "leaving"
+			f.Applied = &site.Site{}
+		}, ""},
+		"VIP is own":   {func(f *Facts) { f.Addresses[0].Prefix = netip.MustParsePrefix("192.0.2.100/24") }, "stop rs2: the VIP 192.0.2.100 is on its eth0"},
+		"port":         {func(f *Facts) { f.Listeners = []Listener{{80, "nginx"}} }, `stop rs2: "nginx" listens on TCP port 80`},
+		"keepalived":   {func(f *Facts) { f.Units = []string{"keepalived"} }, "stop rs2: keepalived is running"},
+		"firewall":     {func(f *Facts) { f.Units = []string{"ufw"} }, "note rs2: ufw is active"},
+		"blocked port": {func(f *Facts) { f.Blocked = []netip.AddrPort{netip.MustParseAddrPort("192.0.2.13:7420")} }, "stop rs3: rs2 can't reach its TCP port 7420."},
+		"disk":         {func(f *Facts) { f.FreeDisk = 1 << 30 }, "stop rs2: /var/lib has 1024 MiB free"},
+		"disk later": {func(f *Facts) {
+			f.FreeDisk = 1 << 30
+			f.Begun = true
+		}, ""},
+		"clock": {func(f *Facts) { f.Clock -= time.Minute }, "stop rs2: its clock is 1m0s behind"},
+		"slow connection": {func(f *Facts) {
+			f.Clock = f.Clock + 4*time.Second
+			f.ClockGap = 3 * time.Second
+		}, ""},
 	} {
 		s, all := bare()
 		f := all["rs2"]

@@ -116,7 +116,8 @@ func (p *Part) put(ctx context.Context, a status.SharedAccounts) (status.SharedA
 	if err != nil {
 		return status.SharedAccounts{}, err
 	}
-	if err = store.ErrChanged; versionOf(&d) == a.Version {
+	err = store.ErrChanged
+	if versionOf(&d) == a.Version {
 		d, err = m.session.Write(ctx, documentName, []byte(a.Data), d, cluster.Director)
 	}
 	if err != nil {

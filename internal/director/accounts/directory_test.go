@@ -11,7 +11,8 @@ import (
 
 func TestDirectoryReportExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, faults := &Part{}, status.DirectoryFaults{Settings: true}
+		p := &Part{}
+		faults := status.DirectoryFaults{Settings: true}
 		if _, err := p.takeReport(t.Context(), faults); err == nil || p.Status() != nil {
 			t.Fatal("a caller that is no console can report")
 		}
@@ -20,10 +21,12 @@ func TestDirectoryReportExpires(t *testing.T) {
 		}
 		<-time.After(29 * time.Second)
 		var s status.Snapshot
-		if p.Status().(status.Section)(&s); !s.Directory.Settings {
+		p.Status().(status.Section)(&s)
+		if !s.Directory.Settings {
 			t.Error("the snapshot lacks the report")
 		}
-		if <-time.After(time.Second); p.Status() != nil {
+		<-time.After(time.Second)
+		if p.Status() != nil {
 			t.Error("the report outlives its console")
 		}
 	})

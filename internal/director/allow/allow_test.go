@@ -30,7 +30,8 @@ func (t *table) AccessRules() ([]lvs.AccessRule, error) { return t.rules, t.read
 func (t *table) PrepareAccessRules(rules []lvs.AccessRule) (func() error, error) {
 	return func() error {
 		if t.locked {
-			t.rules, t.writes = rules, t.writes+1
+			t.rules = rules
+			t.writes = t.writes + 1
 		}
 		return nil
 	}, t.writeErr
@@ -77,10 +78,12 @@ func TestOperatorsRules(t *testing.T) {
 		data := &table{rules: []lvs.AccessRule{row.rule}}
 		p := data.part()
 		p.Set(allowing(network("192.0.2.0/25")))
-		if p.Restore(); data.admitted() != row.want || len(data.rules) != row.rules || data.writes != 1 {
+		p.Restore()
+		if data.admitted() != row.want || len(data.rules) != row.rules || data.writes != 1 {
 			t.Errorf("%s: %q get in after %d writes, by %v", name, data.admitted(), data.writes, data.rules)
 		}
-		if p.Set(allowing()); !slices.Equal(data.rules, []lvs.AccessRule{row.rule}) {
+		p.Set(allowing())
+		if !slices.Equal(data.rules, []lvs.AccessRule{row.rule}) {
 			t.Errorf("%s: without allow lines, the rules are %v", name, data.rules)
 		}
 	}
@@ -110,7 +113,8 @@ func TestFailureIsLoggedOnceAndRetried(t *testing.T) {
 		p.Restore()
 		before := data.admitted()
 		*fault = nil
-		if p.Restore(); before != "ab" || len(data.rules) > 0 || strings.Count(data.log.String(), "\n") != i+1 {
+		p.Restore()
+		if before != "ab" || len(data.rules) > 0 || strings.Count(data.log.String(), "\n") != i+1 {
 			t.Errorf("%q got in, the rules are %v, and the log is %s", before, data.rules, &data.log)
 		}
 	}

@@ -26,9 +26,11 @@ func (p *Part) giveWay(obstacles map[netip.Addr]string, outages []status.Outage,
 	for i := range outages {
 		lacking[outages[i].VIP] = outages[i].Reason()
 	}
-	lastResorts, since := map[netip.Addr]string{}, map[netip.Addr]time.Time{}
+	lastResorts := map[netip.Addr]string{}
+	since := map[netip.Addr]time.Time{}
 	for _, vip := range p.config.VIPs {
-		was, obstacle := p.routes[vip.Addr], obstacles[vip.Addr]
+		was := p.routes[vip.Addr]
+		obstacle := obstacles[vip.Addr]
 		reason := cmp.Or(obstacle, lacking[vip.Addr])
 		switch {
 		case reason == "":

@@ -39,7 +39,9 @@ func TestGivesWay(t *testing.T) {
 		change func(*scene)
 		want   stand
 	}
-	up, wait, normal := step{(*scene).connect, stand{Sent: true}}, func(*scene) {}, stand{Sent: true}
+	up := step{(*scene).connect, stand{Sent: true}}
+	wait := func(*scene) {}
+	normal := stand{Sent: true}
 	for name, row := range map[string]struct {
 		withdraws bool
 		steps     []step
@@ -72,7 +74,8 @@ func TestGivesWay(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s, c := start(t, t.TempDir()), testConfig()
+				s := start(t, t.TempDir())
+				c := testConfig()
 				bgpconf.Of(c).WithdrawWithoutQuorum = row.withdraws
 				s.Set(c)
 				for i, step := range row.steps {

@@ -45,18 +45,23 @@ type localRoute struct {
 }
 
 // recount discards the counts, because new connections may come for as long as delay.
-func (l *localState) recount(delay time.Duration) { l.counts, l.countFrom = nil, time.Now().Add(delay) }
+func (l *localState) recount(delay time.Duration) {
+	l.counts = nil
+	l.countFrom = time.Now().Add(delay)
+}
 
 // setLocal applies a configuration.
 func (p *Part) setLocal(c *config.Config) {
-	l, listed := &p.local, map[netip.Addr]bool{}
+	l := &p.local
+	listed := map[netip.Addr]bool{}
 	if p.config == nil {
 		*l = localState{scanning: l.scanning}
 		p.options.Sync.SetLocal(nil)
 		p.options.KeepLocal(nil)
 		return
 	}
-	l.used, l.byVIP = c.AnnouncesFullNAT(), p.config.LocalByVIP(c)
+	l.used = c.AnnouncesFullNAT()
+	l.byVIP = p.config.LocalByVIP(c)
 	for _, addrs := range l.byVIP {
 		for _, a := range addrs {
 			listed[a] = true
@@ -82,7 +87,8 @@ func (p *Part) followLocal(fault string) {
 	if fault != "" {
 		l.recount(0)
 	}
-	peers, routes := p.options.Sync.PeersLocal(), map[netip.Addr]localRoute{}
+	peers := p.options.Sync.PeersLocal()
+	routes := map[netip.Addr]localRoute{}
 	var offered netipx.IPSetBuilder
 	for _, a := range slices.AppendSeq(slices.Collect(maps.Keys(l.listed)), maps.Keys(l.routes)) {
 		r := l.routeOf(a, ownerOf(a, peers), fault, p.drain != nil)
@@ -178,11 +184,13 @@ func (p *Part) describeLocal(s *status.BGP, unsent string) {
 	for _, a := range slices.SortedFunc(maps.Keys(l.routes), netip.Addr.Compare) {
 		r := l.routes[a]
 		if r.offered && !p.reachesRouter(a) {
-			r.offered, r.reason = false, unsent
+			r.offered = false
+			r.reason = unsent
 		}
 		s.Local = append(s.Local, status.BGPLocal{Address: a, Announced: r.offered, Reason: r.reason, SharedWith: r.sharedWith})
 	}
-	if s.Draining = p.drain != nil && (l.used || len(l.routes) > 0); !s.Draining || l.counts == nil {
+	s.Draining = p.drain != nil && (l.used || len(l.routes) > 0)
+	if !s.Draining || l.counts == nil {
 		return
 	}
 	left := 0
@@ -191,5 +199,6 @@ func (p *Part) describeLocal(s *status.BGP, unsent string) {
 			left += n
 		}
 	}
-	s.Draining, s.Left = left > 0, &left
+	s.Draining = left > 0
+	s.Left = &left
 }

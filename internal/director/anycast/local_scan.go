@@ -16,7 +16,8 @@ const (
 // scan starts to read the connection table if a route depends on its connections, or a peer's addresses have gone. That
 // takes too long to hold p.mu, which the caller does.
 func (p *Part) scan(peers map[netipx.IPRange]netip.Addr) {
-	l, began := &p.local, time.Now()
+	l := &p.local
+	began := time.Now()
 	gone := l.notePeers(peers, began)
 	counts := (p.drain != nil || len(l.routes) > len(l.listed)) && l.gate.joined && !began.Before(l.countFrom)
 	if l.scanning || began.Before(l.scanAt) || !counts && len(gone) == 0 {
@@ -40,10 +41,12 @@ func (p *Part) scan(peers map[netipx.IPRange]netip.Addr) {
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		l.scanning, l.scanAt = false, began.Add(max(scanInterval, 10*time.Since(began)))
+		l.scanning = false
+		l.scanAt = began.Add(max(scanInterval, 10*time.Since(began)))
 		if err != nil {
 			p.host.Log.Warn("can't read the connections of FULLNAT", "error", err)
-			l.counts, l.scanAt = nil, time.Now().Add(orphanTime)
+			l.counts = nil
+			l.scanAt = time.Now().Add(orphanTime)
 		} else if counted != nil && !began.Before(l.countFrom) {
 			l.counts = counted
 		}

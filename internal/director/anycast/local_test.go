@@ -98,14 +98,16 @@ func (s *scene) sends(t *testing.T, change func(), want string) {
 func (s *scene) hasSent(t *testing.T, want string) {
 	t.Helper()
 	synctest.Wait()
-	b, got := s.published.Load(), []string{}
+	b := s.published.Load()
+	got := []string{}
 	s.with(func() {
 		for _, a := range slices.SortedFunc(maps.Keys(s.sent), netip.Addr.Compare) {
 			got = append(got, fmt.Sprint(a.As16()[15]))
 		}
 		for _, l := range b.Local {
 			_, sent := s.sent[l.Address]
-			if told := slices.ContainsFunc(s.table.ours, func(r netipx.IPRange) bool { return r.Contains(l.Address) }); l.Address.Is4() && (sent != l.Announced || sent != told) {
+			told := slices.ContainsFunc(s.table.ours, func(r netipx.IPRange) bool { return r.Contains(l.Address) })
+			if l.Address.Is4() && (sent != l.Announced || sent != told) {
 				t.Errorf("%+v: sent %v, told to the peers %v", l, sent, told)
 			}
 		}
@@ -183,8 +185,14 @@ func TestLocalAddressesFollowTheTable(t *testing.T) {
 		s.setDrained(t, &status.BGPDrain{})
 		s.sends(t, func() {}, "left=0")
 		s.sends(t, func() { s.director.Hooks.Error = "not loaded" }, "draining")
-		s.sends(t, func() { s.director.Hooks.Error, s.behind = "", errors.New("behind") }, "draining")
-		s.sends(t, func() { s.behind, s.table.open = nil, map[netip.Addr]int{localAddr(1): 1} }, "1 draining left=1")
+		s.sends(t, func() {
+			s.director.Hooks.Error = ""
+			s.behind = errors.New("behind")
+		}, "draining")
+		s.sends(t, func() {
+			s.behind = nil
+			s.table.open = map[netip.Addr]int{localAddr(1): 1}
+		}, "1 draining left=1")
 	})
 }
 
@@ -254,7 +262,8 @@ func TestSharedLocalAddress(t *testing.T) {
 
 func TestVIPNeedsItsLocalAddresses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, six := start(t, t.TempDir()), netip.MustParseAddr("2001:db8::6")
+		s := start(t, t.TempDir())
+		six := netip.MustParseAddr("2001:db8::6")
 		s.Set(fullNATConfig(six))
 		s.after(t, func() {}, reasonNoSession)
 		s.after(t, s.connect, "") // BGP is not meant to carry it

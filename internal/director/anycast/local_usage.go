@@ -51,7 +51,8 @@ func (u *localUsage) count(now time.Time, offers []offer, services []lvs.Service
 		all[s.ServiceKey] = is
 	}
 
-	u.trails, u.replies = trails, all
+	u.trails = trails
+	u.replies = all
 }
 
 // due returns the offers to trace: when replies are missing, after a failure, and as a routine. The longest due come
@@ -76,7 +77,8 @@ func (u *localUsage) due(now time.Time) (due []offer) {
 
 // unrouted returns the VIPs that lose connections, each with a local address that is to blame.
 func (u *localUsage) unrouted(now time.Time, services []lvs.ServiceState) map[netip.Addr]netip.Addr {
-	arrives, failsEverywhere := map[netip.Addr]bool{}, map[netip.Addr]bool{}
+	arrives := map[netip.Addr]bool{}
+	failsEverywhere := map[netip.Addr]bool{}
 	for o, t := range u.trails {
 		arrives[o.vip] = arrives[o.vip] || t.arrived
 

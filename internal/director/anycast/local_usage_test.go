@@ -30,7 +30,8 @@ func (x *localWorld) unrouted(t *testing.T, seconds int) netip.Addr {
 	services := func() ([]lvs.ServiceState, error) {
 		server := lvs.Destination{Addr: netip.MustParseAddrPort("192.0.2.11:80"), Forwarding: lvs.FullNAT}
 		s := lvs.ServiceState{Destinations: []lvs.Destination{server}}
-		s.Addr, s.Local = netip.AddrPortFrom(vip, 80), lvs.NewLocalAddresses(x.local...)
+		s.Addr = netip.AddrPortFrom(vip, 80)
+		s.Local = lvs.NewLocalAddresses(x.local...)
 		if x.clients {
 			s.Stats.Conns = uint64(min(second(), 12)) // then the director has given way
 		}
@@ -75,8 +76,11 @@ func (x *localWorld) unrouted(t *testing.T, seconds int) netip.Addr {
 }
 
 func TestUnroutedLocalAddress(t *testing.T) {
-	first, second, six := localAddr(1), localAddr(2), netip.MustParseAddr("2001:db8::6")
-	one, two := []netip.Addr{first}, []netip.Addr{first, second}
+	first := localAddr(1)
+	second := localAddr(2)
+	six := netip.MustParseAddr("2001:db8::6")
+	one := []netip.Addr{first}
+	two := []netip.Addr{first, second}
 	only := func(a netip.Addr) func(offer, int) bool { return func(o offer, _ int) bool { return o.vip == a } }
 	oneRouter := func(o offer, _ int) bool { return o.router.As4()[3] == 253 }
 	mended := func(_ offer, second int) bool { return second < 20 }

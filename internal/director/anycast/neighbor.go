@@ -33,7 +33,8 @@ func (n *neighbor) close(restarting bool) {
 	if n.session != nil {
 		n.session.Close(restarting)
 	}
-	n.session, n.state = nil, bgp.State{}
+	n.session = nil
+	n.state = bgp.State{}
 }
 
 // takes reports whether the neighbor can get a route to the VIP at present.
@@ -130,25 +131,32 @@ func (p *Part) open(n *neighbor) {
 		opened, err = p.options.open(settings, p.notify)
 	}
 	if err != nil {
-		n.Reason, n.openAt = err.Error(), time.Now().Add(reopenDelay)
+		n.Reason = err.Error()
+		n.openAt = time.Now().Add(reopenDelay)
 		return
 	}
-	n.session, n.settings = opened, settings
+	n.session = opened
+	n.settings = settings
 }
 
 func (p *Part) setState(n *neighbor, s bgp.State) {
-	n.state, n.Reason = s, cmp.Or(s.Reason, n.Reason, "connecting")
+	n.state = s
+	n.Reason = cmp.Or(s.Reason, n.Reason, "connecting")
 	if s.Up {
 		n.Reason = ""
 	}
 	if s.Up == n.Up {
 		return
 	}
-	n.Up, n.Since = s.Up, time.Now()
+	n.Up = s.Up
+	n.Since = time.Now()
 	e := status.Event{Kind: status.KindBGP, State: "UP", Instance: n.Address.String(), Message: fmt.Sprintf("BGP session with %s is up", n.Address)}
 	if !n.Up {
 		n.Falls++
-		e.State, e.Message, e.Reason, e.Level = "DOWN", fmt.Sprintf("BGP session with %s is down", n.Address), n.Reason, slog.LevelWarn
+		e.State = "DOWN"
+		e.Message = fmt.Sprintf("BGP session with %s is down", n.Address)
+		e.Reason = n.Reason
+		e.Level = slog.LevelWarn
 	}
 	p.host.Emit(e)
 }

@@ -128,7 +128,9 @@ func (p *Part) Set(c *config.Config) {
 	if p.config == nil && bgpconf.Of(c) != nil {
 		p.drain = readDrain(p.options.DrainFile)
 	}
-	p.config, p.synced, p.flushes = bgpconf.Of(c), syncconf.Of(c) != nil, c.Global.FlushOnStop != config.FlushNothing
+	p.config = bgpconf.Of(c)
+	p.synced = syncconf.Of(c) != nil
+	p.flushes = c.Global.FlushOnStop != config.FlushNothing
 	p.setNeighbors()
 	p.setLocal(c)
 	p.stale.Store(true)
@@ -145,7 +147,8 @@ func (p *Part) Run(ctx context.Context) error {
 		var poll <-chan time.Time
 		p.mu.Lock()
 		began := time.Now()
-		if p.reconcile(); p.config != nil {
+		p.reconcile()
+		if p.config != nil {
 			poll = time.After(max(pollInterval, min(10*time.Since(began), time.Second)))
 		}
 		p.mu.Unlock()
@@ -186,9 +189,11 @@ func (p *Part) stop() {
 
 // Status returns the snapshot's section on BGP.
 func (p *Part) Status() any {
-	published, unread := p.published.Load(), p.unread.Load()
+	published := p.published.Load()
+	unread := p.unread.Load()
 	return status.Section(func(s *status.Snapshot) {
-		if s.BGP = published; unread != nil {
+		s.BGP = published
+		if unread != nil {
 			s.LeftOut = slices.Concat(s.LeftOut, *unread) // the pools have set theirs
 		}
 	})

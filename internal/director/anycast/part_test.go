@@ -55,7 +55,12 @@ func (s *scene) CanDrain() error          { return nil }
 func (s *scene) SetWithdrawn(is bool)     { s.with(func() { s.withdrawn = is }) }
 func (s *scene) PeerAnnounces() (is bool) { s.with(func() { is = s.peer }); return is }
 func (s *scene) State() (state bgp.State) { s.with(func() { state = s.state }); return state }
-func (s *scene) Close(bool)               { s.with(func() { s.sent, s.closed = nil, s.closed+1 }) }
+func (s *scene) Close(bool) {
+	s.with(func() {
+		s.sent = nil
+		s.closed = s.closed + 1
+	})
+}
 
 func (s *scene) Announce(routes map[netip.Addr]bgp.Attributes) error {
 	s.with(func() { s.sent = maps.Clone(routes) })
@@ -96,7 +101,8 @@ func (s *scene) after(t *testing.T, change func(), reason string) {
 	synctest.Wait()
 	route := s.published.Load().Routes[0]
 	s.with(func() {
-		if _, sent := s.sent[vip]; sent != (reason == "") || route.Announced != sent || !strings.Contains(route.Reason, reason) {
+		_, sent := s.sent[vip]
+		if sent != (reason == "") || route.Announced != sent || !strings.Contains(route.Reason, reason) {
 			t.Errorf("sent: %v, status %+v; want the reason %q", sent, route, reason)
 		}
 	})
@@ -138,7 +144,8 @@ func TestAnnouncesOnlyWhatItServes(t *testing.T) {
 
 func TestWaitsForSync(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, behind := start(t, t.TempDir()), errors.New("behind")
+		s := start(t, t.TempDir())
+		behind := errors.New("behind")
 		s.after(t, func() {}, "no BGP session")
 		s.after(t, func() { s.connect(); s.behind = behind }, "behind")
 		s.after(t, func() { s.behind = nil }, "")
@@ -168,7 +175,8 @@ func TestWithdrawsBeforeItStops(t *testing.T) {
 
 func TestUnreadablePasswordEndsNoSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, c := start(t, t.TempDir()), testConfig()
+		s := start(t, t.TempDir())
+		c := testConfig()
 		bgpconf.Of(c).Neighbors[0].PasswordFile = filepath.Join(t.TempDir(), "missing")
 		s.Set(c)
 		s.after(t, s.connect, "")
@@ -195,7 +203,8 @@ func TestStoredDrainOpens(t *testing.T) {
 // Directors may get the bfd keyword before their router does, and all in the same reload.
 func TestOnlyBFDThatWasUpEndsASession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, c := start(t, t.TempDir()), testConfig()
+		s := start(t, t.TempDir())
+		c := testConfig()
 		s.after(t, s.connect, "")
 		bgpconf.Of(c).Neighbors[0].BFD = "router"
 		s.Set(c)
@@ -237,7 +246,8 @@ func TestBadPasswordShows(t *testing.T) {
 
 func TestBlockWithoutNeighbor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, c := start(t, t.TempDir()), testConfig()
+		s := start(t, t.TempDir())
+		c := testConfig()
 		bgpconf.Of(c).Neighbors = nil
 		s.Set(c)
 		s.after(t, func() {}, "the bgp block has a mistake")
@@ -246,7 +256,8 @@ func TestBlockWithoutNeighbor(t *testing.T) {
 
 func TestGracefulRestartWithoutSession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, c := start(t, t.TempDir()), testConfig()
+		s := start(t, t.TempDir())
+		c := testConfig()
 		bgpconf.Of(c).GracefulRestart = time.Minute
 		s.Set(c)
 		if got := s.published.Load().Routes[0].Reason; got != reasonNoSession {

@@ -27,7 +27,8 @@ const (
 // reconcile gives each session the routes that this director can serve, and publishes the result. The caller holds p.mu.
 func (p *Part) reconcile() {
 	if p.config == nil {
-		p.routes, p.vips = nil, syncGate{}
+		p.routes = nil
+		p.vips = syncGate{}
 		p.published.Store(nil)
 		return
 	}
@@ -48,7 +49,8 @@ func (p *Part) reconcile() {
 			obstacles[vip.Addr] = cmp.Or(obstacles[vip.Addr], unjoined)
 		}
 	}
-	lastResorts, sent := p.giveWay(obstacles, path.Outages, unjoined), map[netip.Addr]bool{}
+	lastResorts := p.giveWay(obstacles, path.Outages, unjoined)
+	sent := map[netip.Addr]bool{}
 	p.followLocal(p.fault(path))
 	p.requireLocal(obstacles, lastResorts)
 	for _, n := range p.neighbors {
@@ -95,7 +97,8 @@ func (p *Part) attributes(n *neighbor, to netip.Addr, lastResort bool) bgp.Attri
 
 // announce sends a session the routes without an obstacle, and adds the VIPs that reach the router to sent.
 func (p *Part) announce(n *neighbor, obstacles, lastResorts map[netip.Addr]string, sent map[netip.Addr]bool) {
-	if n.Routes = 0; n.session == nil {
+	n.Routes = 0
+	if n.session == nil {
 		return
 	}
 	routes := p.localRoutes(n)
@@ -123,7 +126,8 @@ func (p *Part) announce(n *neighbor, obstacles, lastResorts map[netip.Addr]strin
 // publish builds the status, and emits an event for each route that has come or gone.
 func (p *Part) publish(obstacles, lastResorts map[netip.Addr]string, sent map[netip.Addr]bool) {
 	s := &status.BGP{AS: p.config.AS, GracefulRestart: p.config.GracefulRestart > 0, Drain: p.drain}
-	s.Neighbors, s.Routes = []status.BGPNeighbor{}, []status.BGPRoute{}
+	s.Neighbors = []status.BGPNeighbor{}
+	s.Routes = []status.BGPRoute{}
 	for i := range p.config.Neighbors {
 		s.Neighbors = append(s.Neighbors, p.neighbors[p.config.Neighbors[i].Addr.Addr()].BGPNeighbor)
 	}
@@ -135,7 +139,8 @@ func (p *Part) publish(obstacles, lastResorts map[netip.Addr]string, sent map[ne
 	for _, vip := range p.config.VIPs {
 		was := p.routes[vip.Addr]
 		r := status.BGPRoute{VIP: vip.Addr, Announced: sent[vip.Addr], Since: cmp.Or(was.Since, time.Now()), Falls: was.Falls}
-		if r.Reason = lastResorts[vip.Addr]; r.Announced {
+		r.Reason = lastResorts[vip.Addr]
+		if r.Announced {
 			r.LastResort = r.Reason != ""
 		} else {
 			r.Reason = cmp.Or(obstacles[vip.Addr], r.Reason, unsent)
@@ -147,7 +152,8 @@ func (p *Part) publish(obstacles, lastResorts map[netip.Addr]string, sent map[ne
 			r.Since = time.Now()
 			p.host.Emit(routeEvent(&r))
 		}
-		routes[vip.Addr], s.Routes = r, append(s.Routes, r)
+		routes[vip.Addr] = r
+		s.Routes = append(s.Routes, r)
 	}
 	p.routes = routes
 	p.describeLocal(s, unsent)
@@ -158,13 +164,20 @@ func (p *Part) publish(obstacles, lastResorts map[netip.Addr]string, sent map[ne
 func routeEvent(r *status.BGPRoute) status.Event {
 	e := status.Event{Kind: status.KindRoute, State: "UP", Instance: r.VIP.String(), Message: fmt.Sprintf("VIP %s is announced", r.VIP)}
 	if !r.Announced {
-		e.State, e.Message, e.Reason, e.Level = "DOWN", fmt.Sprintf("VIP %s is withdrawn", r.VIP), r.Reason, slog.LevelWarn
+		e.State = "DOWN"
+		e.Message = fmt.Sprintf("VIP %s is withdrawn", r.VIP)
+		e.Reason = r.Reason
+		e.Level = slog.LevelWarn
 	}
 	if r.LastResort {
-		e.State, e.Message, e.Reason, e.Level = "DOWN", fmt.Sprintf("VIP %s is announced only as a last resort", r.VIP), r.Reason, slog.LevelWarn
+		e.State = "DOWN"
+		e.Message = fmt.Sprintf("VIP %s is announced only as a last resort", r.VIP)
+		e.Reason = r.Reason
+		e.Level = slog.LevelWarn
 	}
 	if r.Reason == reasonDrained {
-		e.State, e.Level = "STOP", slog.LevelInfo
+		e.State = "STOP"
+		e.Level = slog.LevelInfo
 	}
 	return e
 }

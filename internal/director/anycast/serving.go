@@ -21,7 +21,9 @@ func (p *Part) obstacles(s *status.Snapshot) map[netip.Addr]string {
 		}
 		p.pools.At = time.Now()
 	}
-	obstacles, general, serving := map[netip.Addr]string{}, p.generalObstacle(s), servingPools(&p.pools)
+	obstacles := map[netip.Addr]string{}
+	general := p.generalObstacle(s)
+	serving := servingPools(&p.pools)
 	for _, vip := range p.config.VIPs {
 		switch {
 		case general != "":

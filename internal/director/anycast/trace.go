@@ -37,7 +37,8 @@ func traceOffers(ctx context.Context, offers []offer, control bool) (map[offer]t
 			traces[o] = t
 		}
 	}
-	fates, results := s.Trace(ctx, slices.Collect(maps.Values(traces))), map[offer]traced{}
+	fates := s.Trace(ctx, slices.Collect(maps.Values(traces)))
+	results := map[offer]traced{}
 	hairpins := map[probe.Trace]bool{}
 	for o, t := range traces {
 		if fate, sent := fates[t]; sent {
@@ -81,7 +82,8 @@ func traceOf(o offer) (probe.Trace, bool) {
 	}
 	addresses, _ := rtnl.Addresses(&netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: link}}, unix.AF_UNSPEC)
 	for i := range slices.Backward(addresses) {
-		if a, _ := netip.AddrFromSlice(addresses[i].IP); a.Unmap().Is4() == o.vip.Is4() && a.IsGlobalUnicast() && a.Unmap() != o.vip {
+		a, _ := netip.AddrFromSlice(addresses[i].IP)
+		if a.Unmap().Is4() == o.vip.Is4() && a.IsGlobalUnicast() && a.Unmap() != o.vip {
 			t.From = a.Unmap()
 		}
 	}

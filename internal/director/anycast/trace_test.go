@@ -90,7 +90,8 @@ func TestTraceOffers(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	dropped := at(router, "203.0.113.3")
-	if got, err := traceOffers(ctx, []offer{dropped}, false); err != nil || len(got) != 1 || got[dropped] != (traced{}) {
+	got, err := traceOffers(ctx, []offer{dropped}, false)
+	if err != nil || len(got) != 1 || got[dropped] != (traced{}) {
 		t.Errorf("a black hole: %v, %v", got, err)
 	}
 }

@@ -71,22 +71,28 @@ func (u *usage) count(now time.Time, offers []offer, services []lvs.ServiceState
 		s := sums[vip]
 		s.packets += services[i].Stats.InPkts
 		for _, d := range services[i].Destinations {
-			s.open, s.closed = s.open+int(d.ActiveConns), s.closed+int(d.InactConns)
+			s.open = s.open + int(d.ActiveConns)
+			s.closed = s.closed + int(d.InactConns)
 		}
 		sums[vip] = s
 	}
-	vips, trails := map[netip.Addr]*arrivals{}, map[offer]*trail{}
+	vips := map[netip.Addr]*arrivals{}
+	trails := map[offer]*trail{}
 	for _, o := range offers {
-		s, a := sums[o.vip], cmp.Or(vips[o.vip], u.vips[o.vip])
+		s := sums[o.vip]
+		a := cmp.Or(vips[o.vip], u.vips[o.vip])
 		if packets := s.packets + sums[netip.Addr{}].packets; a == nil || a.packets != packets {
 			a = &arrivals{packets: packets, last: now, entries: s.open + s.closed}
 		}
-		if a.openedOthers = s.open + s.closed - a.entries; now.Sub(a.last) > closedTime {
+		a.openedOthers = s.open + s.closed - a.entries
+		if now.Sub(a.last) > closedTime {
 			a.openedOthers = max(a.openedOthers, s.closed)
 		}
-		vips[o.vip], trails[o] = a, cmp.Or(u.trails[o], &trail{at: now})
+		vips[o.vip] = a
+		trails[o] = cmp.Or(u.trails[o], &trail{at: now})
 	}
-	u.vips, u.trails = vips, trails
+	u.vips = vips
+	u.trails = trails
 }
 
 func (u *usage) quiet(now time.Time, vip netip.Addr) bool {
@@ -131,7 +137,8 @@ func (t *trail) note(now time.Time, r traced, s site) {
 		sign = status.SignVanished
 	}
 	if sign == "" && !r.Arrived && t.failures > 0 && !t.missed { // routers limit the rate of their errors
-		t.at, t.missed = now, true
+		t.at = now
+		t.missed = true
 		return
 	}
 	if sign == "" {
@@ -144,7 +151,9 @@ func (t *trail) note(now time.Time, r traced, s site) {
 // unused returns the routes that the evidence speaks against. While packets come, or after an acquittal, a router's failed
 // traces count only if another router's arrive.
 func (u *usage) unused(now time.Time, s site) (found []status.UnusedRoute) {
-	arrives, mayHaveRoute, blamed := map[netip.Addr]bool{}, map[netip.Addr]bool{}, map[netip.Addr]bool{}
+	arrives := map[netip.Addr]bool{}
+	mayHaveRoute := map[netip.Addr]bool{}
+	blamed := map[netip.Addr]bool{}
 	for o, t := range u.trails {
 		arrives[o.vip] = arrives[o.vip] || t.arrived
 		mayHaveRoute[o.vip] = mayHaveRoute[o.vip] || t.failures < confirmed || t.sign != status.SignUnreachable

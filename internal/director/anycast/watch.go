@@ -74,7 +74,8 @@ func (w *Watch) Run(ctx context.Context) error {
 	for {
 		var poll <-chan time.Time
 		if c := w.config.Load(); c == nil || bgpconf.Of(c) == nil {
-			u, local = usage{}, localUsage{}
+			u = usage{}
+			local = localUsage{}
 			w.setUnrouted(nil)
 			w.unused.Store(nil)
 		} else if err := w.poll(ctx, &u, &local, c); err != nil {
@@ -96,7 +97,8 @@ func (w *Watch) poll(ctx context.Context, u *usage, local *localUsage, c *config
 	if err != nil {
 		return nil //nolint:nilerr // the doctor reports a data path that can't be read; the last result stands
 	}
-	now, bgp := time.Now(), bgpconf.Of(c)
+	now := time.Now()
+	bgp := bgpconf.Of(c)
 	peers, known := w.peers()
 	s := site{peers: peers, alone: peers == 0 && (known || bgp.GracefulRestart > 0), standby: bgp.MED != nil}
 	u.count(now, w.offers(), services)

@@ -38,7 +38,8 @@ func (x *world) watch(t *testing.T, seconds int) (found []string, traces []int) 
 	}
 	w := new(Part).Watch(func() ([]lvs.ServiceState, error) {
 		s := lvs.ServiceState{Destinations: []lvs.Destination{{ActiveConns: uint32(value(x.open)), InactConns: uint32(value(x.closed))}}}
-		s.Addr, s.Stats.InPkts = netip.AddrPortFrom(vip, 80), uint64(value(x.packets))
+		s.Addr = netip.AddrPortFrom(vip, 80)
+		s.Stats.InPkts = uint64(value(x.packets))
 		return []lvs.ServiceState{s}, nil
 	}, func() (int, bool) { return max(x.peers, 0), x.peers >= 0 })
 	w.offers = func() (all []offer) {
@@ -78,8 +79,12 @@ func always(f probe.Fate) func(int) traced { return func(int) traced { return tr
 
 func TestUnusedRoutes(t *testing.T) {
 	type routers = []func(int) traced
-	arrives, noRoute, vanishes, onwards := always(probe.Fate{Arrived: true}), always(probe.Fate{Unreachable: true}), always(probe.Fate{}), always(probe.Fate{ExpiredAt: vip})
-	steady, many := func(s int) int { return s }, func(int) int { return 32 }
+	arrives := always(probe.Fate{Arrived: true})
+	noRoute := always(probe.Fate{Unreachable: true})
+	vanishes := always(probe.Fate{})
+	onwards := always(probe.Fate{ExpiredAt: vip})
+	steady := func(s int) int { return s }
+	many := func(int) int { return 32 }
 	med := func(c *config.Config) { bgpconf.Of(c).MED = new(uint32) }
 	until := func(end int) routers {
 		return routers{func(s int) traced { return traced{Fate: probe.Fate{Unreachable: s < end}} }}
@@ -153,7 +158,8 @@ func TestOffers(t *testing.T) {
 		s.after(t, s.connect, "")
 		up := s.offers()
 		s.after(t, func() { s.director.Outages = []status.Outage{{VIP: vip}} }, "")
-		if want := []offer{{netip.MustParseAddr("192.0.2.254"), vip}}; len(down)+len(s.offers()) > 0 || !slices.Equal(up, want) {
+		want := []offer{{netip.MustParseAddr("192.0.2.254"), vip}}
+		if len(down)+len(s.offers()) > 0 || !slices.Equal(up, want) {
 			t.Errorf("offers while down %v, up %v, as a last resort %v", down, up, s.offers())
 		}
 	})

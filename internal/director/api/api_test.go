@@ -115,12 +115,15 @@ func TestClient(t *testing.T) {
 	if err != nil || len(state.VirtualServers) != 1 || state.VirtualServers[0].Servers[0].Weight != 3 {
 		t.Fatalf("status %+v, %v", state, err)
 	}
-	weight, no := int32(7), true
+	weight := int32(7)
+	no := true
 	servers, err := client.Override(ctx, OverrideRequest{ServerQuery: status.ServerQuery{RealServer: "198.51.100.11"}, Weight: &weight, Reason: "why"})
-	if diff := cmp.Diff([]status.ServerID{{VirtualServer: "[192.0.2.1]:tcp:80", RealServer: "[198.51.100.11]:tcp:80"}}, servers); diff != "" || err != nil {
+	diff := cmp.Diff([]status.ServerID{{VirtualServer: "[192.0.2.1]:tcp:80", RealServer: "[198.51.100.11]:tcp:80"}}, servers)
+	if diff != "" || err != nil {
 		t.Errorf("override: %v (-want +got):\n%s", err, diff)
 	}
-	if state, err = client.Status(ctx); err != nil || state.VirtualServers[0].Servers[0].Weight != 7 || state.VirtualServers[0].Servers[0].Override.By != "root" {
+	state, err = client.Status(ctx)
+	if err != nil || state.VirtualServers[0].Servers[0].Weight != 7 || state.VirtualServers[0].Servers[0].Override.By != "root" {
 		t.Errorf("after an override: %+v, %v", state.VirtualServers[0].Servers[0], err)
 	}
 	model, err := client.Config(ctx)
@@ -209,7 +212,8 @@ func TestAuditor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		counts := 0
 		a := Auditor{Count: func() (AuditResult, error) {
-			if counts++; counts == 2 {
+			counts++
+			if counts == 2 {
 				return AuditResult{}, errors.New("unloaded")
 			}
 			return AuditResult{Connections: counts}, nil

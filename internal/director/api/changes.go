@@ -34,7 +34,9 @@ func (c *Changes) Record(change control.Change) {
 		By: change.Name, From: change.From, Reason: change.Reason,
 	}
 	if err != nil {
-		e.State, e.Level, e.Message = "UNAUDITED", slog.LevelError, e.Message+", but the audit file can't be written: "+err.Error()
+		e.State = "UNAUDITED"
+		e.Level = slog.LevelError
+		e.Message = e.Message + ", but the audit file can't be written: " + err.Error()
 	}
 	c.emit(e)
 }

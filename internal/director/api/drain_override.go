@@ -22,10 +22,14 @@ func (s *Server) drainAndDisable(ctx context.Context, in DrainRequest) (drain.St
 	if err != nil || in.NoOverride {
 		return state, err
 	}
-	caller, cause := control.CallerOf(ctx), causeOf(ctx)
+	caller := control.CallerOf(ctx)
+	cause := causeOf(ctx)
 	cause.Drain = true
 	return state, s.overrideIfConfigured(ctx, in.ServerName, cause, func(o status.Override) status.Override {
-		o.Disabled, o.Reason, o.By, o.Until = true, caller.Reason, caller.Name, time.Time{}
+		o.Disabled = true
+		o.Reason = caller.Reason
+		o.By = caller.Name
+		o.Until = time.Time{}
 		return o
 	})
 }
@@ -38,7 +42,8 @@ func (s *Server) undrain(ctx context.Context, in rules.ServerName) (drain.State,
 	}
 	disabled := false
 	err = s.overrideIfConfigured(ctx, in, causeOf(ctx), func(o status.Override) status.Override {
-		disabled, o.Disabled = o.Disabled, false
+		disabled = o.Disabled
+		o.Disabled = false
 		return o
 	})
 	if err != nil {
@@ -52,7 +57,8 @@ func (s *Server) undrain(ctx context.Context, in rules.ServerName) (drain.State,
 		return state, err
 	}
 	err = t.SetWeight(&state.Weight, state.LastWeight)
-	state.Draining, state.Weight = false, state.LastWeight
+	state.Draining = false
+	state.Weight = state.LastWeight
 	return state, err
 }
 
@@ -73,7 +79,8 @@ func (s *Server) overrideIfConfigured(ctx context.Context, n rules.ServerName, c
 			continue
 		}
 		for j := range all[i].RealServers {
-			if rs := &all[i].RealServers[j]; pool.Address(rs, key) == addr || key.Mark != 0 && addr == netip.AddrPortFrom(rs.Destination.Addr.Addr(), 0) {
+			rs := &all[i].RealServers[j]
+			if pool.Address(rs, key) == addr || key.Mark != 0 && addr == netip.AddrPortFrom(rs.Destination.Addr.Addr(), 0) {
 				_, err := s.Pools.Override(ctx, status.ServerQuery{VirtualServer: key.Text(), RealServer: rs.Name}, cause, change)
 				return err
 			}

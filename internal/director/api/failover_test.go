@@ -22,7 +22,8 @@ func TestFailover(t *testing.T) {
 		}
 	}
 	s := Server{Preflight: func(_ context.Context, instance string) error { return errors.New("nobody is there for " + instance) }}
-	if err := s.preflight(t.Context(), &FailoverRequest{Instance: "VI_1"}); err == nil || err.Error() != "nobody is there for VI_1" {
+	err := s.preflight(t.Context(), &FailoverRequest{Instance: "VI_1"})
+	if err == nil || err.Error() != "nobody is there for VI_1" {
 		t.Errorf("preflight: %v", err)
 	}
 }

@@ -40,7 +40,8 @@ var errGoDirect = errors.New("the director can't do it")
 // made twice: if the director may have received it but doesn't answer, Call returns an error.
 func (o Operation[In, Out]) Call(ctx context.Context, d *DataPath, in In) (out Out, err error) {
 	if d.directorResponds(ctx) {
-		if out, err = o.send(ctx, d, in); !errors.Is(err, errGoDirect) {
+		out, err = o.send(ctx, d, in)
+		if !errors.Is(err, errGoDirect) {
 			return out, err
 		}
 	}

@@ -23,12 +23,16 @@ func (m *Machine) reconfigure(s Settings) {
 	if m.tx != s.MinTx || m.rx != s.MinRx {
 		m.polling = true
 	}
-	m.tx, m.rx = min(m.tx, s.MinTx), max(m.rx, s.MinRx)
+	m.tx = min(m.tx, s.MinTx)
+	m.rx = max(m.rx, s.MinRx)
 }
 
 // commitIntervals makes the session's timers use the send and receive intervals that we advertise. During a poll sequence,
 // they may still use the earlier ones.
-func (m *Machine) commitIntervals() { m.tx, m.rx = m.desiredTx(), m.settings.MinRx }
+func (m *Machine) commitIntervals() {
+	m.tx = m.desiredTx()
+	m.rx = m.settings.MinRx
+}
 
 // Interval returns the time between our packets, before jitter (RFC 5880, Section 6.8.7).
 func (m *Machine) Interval() time.Duration { return max(m.tx, m.remote.MinRx) }

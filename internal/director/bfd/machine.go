@@ -81,7 +81,8 @@ func (m *Machine) TakeActions() []Action {
 // Start sends the first packet. If the neighbour doesn't answer within Multiplier times IdleTx (the send interval of a
 // session that is not up), it is reported as down. Until then, nothing is reported.
 func (m *Machine) Start(now time.Time) {
-	m.sent, m.factor = now, 1
+	m.sent = now
+	m.factor = 1
 	m.send(now)
 	m.expires = now.Add(time.Duration(m.settings.Multiplier) * m.settings.IdleTx)
 }
@@ -120,7 +121,8 @@ func (m *Machine) become(s State, why Diagnostic) {
 	} else if m.state == Up && m.remote.State != AdminDown {
 		m.reached = false
 	}
-	m.state, m.diagnostic = s, why
+	m.state = s
+	m.diagnostic = why
 	m.reconfigure(m.settings)
 }
 
@@ -153,7 +155,8 @@ func (m *Machine) send(now time.Time) {
 	if m.settings.Passive && m.remote.MyDiscr == 0 {
 		return
 	}
-	m.sent, m.factor = now, m.jitterFactor()
+	m.sent = now
+	m.factor = m.jitterFactor()
 	m.actions = append(m.actions, Action{Packet: m.packet(false)})
 }
 

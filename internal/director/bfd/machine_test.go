@@ -24,12 +24,15 @@ var neighbour = Packet{Multiplier: 3, MyDiscr: 7, YourDiscr: 1, MinTx: 100 * tim
 func play(t *testing.T, m *Machine, events string) string {
 	t.Helper()
 	var out []string
-	now, last, again := dawn, "", 0
+	now := dawn
+	last := ""
+	again := 0
 	say := func(text string) {
 		if again > 0 {
 			out = append(out, fmt.Sprintf("and %d more", again))
 		}
-		out, again = append(out, fmt.Sprintf("%d %s", now.Sub(dawn).Milliseconds(), text)), 0
+		out = append(out, fmt.Sprintf("%d %s", now.Sub(dawn).Milliseconds(), text))
+		again = 0
 	}
 	note := func() {
 		for _, action := range m.TakeActions() {
@@ -79,12 +82,14 @@ func play(t *testing.T, m *Machine, events string) string {
 		switch word := append(words, "")[1]; word {
 		case "AdminDown", "Down", "Init", "Up":
 			p.State = map[string]State{"AdminDown": AdminDown, "Down": Down, "Init": Init, "Up": Up}[word]
-			p.Poll, p.Final = strings.HasSuffix(line, "P\n"), strings.HasSuffix(line, "F\n")
+			p.Poll = strings.HasSuffix(line, "P\n")
+			p.Final = strings.HasSuffix(line, "F\n")
 			p.Demand = strings.HasSuffix(line, "D\n")
 			m.Receive(now, &p)
 		case "slow":
 			s := m.settings
-			s.MinTx, s.MinRx = 200*time.Millisecond, 50*time.Millisecond
+			s.MinTx = 200 * time.Millisecond
+			s.MinRx = 50 * time.Millisecond
 			m.reconfigure(s)
 		case "end":
 		default:

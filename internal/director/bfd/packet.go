@@ -90,7 +90,8 @@ func (p *Packet) Marshal() []byte {
 			b[1] |= flag.bit
 		}
 	}
-	b[2], b[3] = p.Multiplier, packetSize
+	b[2] = p.Multiplier
+	b[3] = packetSize
 	binary.BigEndian.PutUint32(b[4:], p.MyDiscr)
 	binary.BigEndian.PutUint32(b[8:], p.YourDiscr)
 	binary.BigEndian.PutUint32(b[12:], uint32(p.MinTx/time.Microsecond))

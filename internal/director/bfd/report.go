@@ -16,7 +16,10 @@ func (p *Part) emit(c *Change) {
 		if c.From == Init {
 			return
 		}
-		e.State, e.Message, e.Reason, e.Level = "DOWN", "("+c.Name+") Entering Down state", c.Why.String(), slog.LevelWarn
+		e.State = "DOWN"
+		e.Message = "(" + c.Name + ") Entering Down state"
+		e.Reason = c.Why.String()
+		e.Level = slog.LevelWarn
 	}
 	p.host.Emit(e)
 }

@@ -155,7 +155,8 @@ func (r *Runner) runActions(x *session) {
 		now := time.Now()
 		_, why := x.machine.State()
 		if action.From == Up {
-			x.lastDown, x.why = now, why
+			x.lastDown = now
+			x.why = why
 			x.stats.Downs++
 		}
 		x.since = now

@@ -171,11 +171,13 @@ func TestRunners(t *testing.T) {
 		expect("together again", "a Up (none)", "b Up (none)")
 
 		slower := to(east, "a")
-		slower.MinTx, slower.MinRx = 500*time.Millisecond, 500*time.Millisecond
+		slower.MinTx = 500 * time.Millisecond
+		slower.MinRx = 500 * time.Millisecond
 		a.Set([]Session{slower})
 		at(10)
 		expect("slower after a reload, without a fall")
-		if got := b.Status()[0]; got.Interval != 500*time.Millisecond || got.Detection != 1500*time.Millisecond || !got.Reached {
+		got := b.Status()[0]
+		if got.Interval != 500*time.Millisecond || got.Detection != 1500*time.Millisecond || !got.Reached {
 			t.Errorf("the neighbour goes on with %v, detection %v", got.Interval, got.Detection)
 		}
 
@@ -207,7 +209,9 @@ func TestMultihop(t *testing.T) {
 		defer stopA()
 		defer stopB()
 		ours, theirs := to(east, "a"), to(west, "b")
-		ours.MinTTL, theirs.MinTTL, ours.Multihop = 250, 250, true
+		ours.MinTTL = 250
+		theirs.MinTTL = 250
+		ours.Multihop = true
 		if got := ours.listenAddress().String(); got != "0.0.0.0:4784" {
 			t.Errorf("it listens on %s", got)
 		}

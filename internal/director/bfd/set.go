@@ -19,7 +19,8 @@ func (r *Runner) Set(sessions []Session) {
 				x := &session{
 					Session: s, machine: NewMachine(s.Settings, newDiscriminator(slices.Concat(r.sessions, old)), jitter), since: time.Now(), lastWarned: map[string]time.Time{},
 				}
-				r.sessions, begin = append(r.sessions, x), append(begin, x)
+				r.sessions = append(r.sessions, x)
+				begin = append(begin, x)
 				continue
 			}
 			x := old[at]
@@ -69,7 +70,8 @@ func (r *Runner) open() {
 
 // listen opens the listeners that the sessions need, and closes the others. It returns the error of each that failed.
 func (r *Runner) listen() map[netip.AddrPort]error {
-	needed, faults := map[netip.AddrPort]bool{}, map[netip.AddrPort]error{}
+	needed := map[netip.AddrPort]bool{}
+	faults := map[netip.AddrPort]error{}
 	for _, x := range r.sessions {
 		needed[x.listenAddress()] = true
 	}

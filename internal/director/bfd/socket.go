@@ -33,7 +33,8 @@ type UDPListener struct{ conn *net.UDPConn }
 
 // Listen opens a socket that receives control packets.
 func Listen(ctx context.Context, at netip.AddrPort) (*UDPListener, error) {
-	network, isIPv6 := "udp4", at.Addr().Is6()
+	network := "udp4"
+	isIPv6 := at.Addr().Is6()
 	if isIPv6 {
 		network = "udp6"
 	}
@@ -55,7 +56,8 @@ func Listen(ctx context.Context, at netip.AddrPort) (*UDPListener, error) {
 
 // Receive waits for the next datagram. It returns net.ErrClosed after Close.
 func (e *UDPListener) Receive() (*Datagram, error) {
-	payload, about := make([]byte, maxDatagramSize), make([]byte, maxDatagramSize)
+	payload := make([]byte, maxDatagramSize)
+	about := make([]byte, maxDatagramSize)
 	n, m, _, from, err := e.conn.ReadMsgUDPAddrPort(payload, about)
 	if err != nil {
 		return nil, err
@@ -64,13 +66,17 @@ func (e *UDPListener) Receive() (*Datagram, error) {
 	var to net.IP
 	if d.Source.Is6() {
 		var c ipv6.ControlMessage
-		if err = c.Parse(about[:m]); err == nil {
-			d.TTL, to = c.HopLimit, c.Dst
+		err = c.Parse(about[:m])
+		if err == nil {
+			d.TTL = c.HopLimit
+			to = c.Dst
 		}
 	} else {
 		var c ipv4.ControlMessage
-		if err = c.Parse(about[:m]); err == nil {
-			d.TTL, to = c.TTL, c.Dst
+		err = c.Parse(about[:m])
+		if err == nil {
+			d.TTL = c.TTL
+			to = c.Dst
 		}
 	}
 	if err != nil {

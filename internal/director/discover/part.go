@@ -62,7 +62,8 @@ func (p *Part) WithFound(file *config.Config) *config.Config {
 	if !slices.Equal(offers, p.offers) {
 		p.restart()
 	}
-	p.offers, p.config = offers, all
+	p.offers = offers
+	p.config = all
 	return all
 }
 
@@ -92,11 +93,14 @@ func (p *Part) followAgents(ctx context.Context) {
 		p.mu.Unlock()
 		if len(offers) == 0 {
 			<-current.Done()
-		} else if err := p.follow(current, offers); current.Err() == nil {
-			for _, name := range offers {
-				p.follower.Put(name, discovery.Failed(err))
+		} else {
+			err := p.follow(current, offers)
+			if current.Err() == nil {
+				for _, name := range offers {
+					p.follower.Put(name, discovery.Failed(err))
+				}
+				_ = sleep.For(current, reopenAfter)
 			}
-			_ = sleep.For(current, reopenAfter)
 		}
 		stop()
 	}

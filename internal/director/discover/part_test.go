@@ -169,7 +169,8 @@ func TestStoreDecidesNothing(t *testing.T) {
 		offer(t, webs[2], 2)
 		d.want("2 3", "")
 
-		idle, witness := c.Add("idle", cluster.Server), c.Add("witness", cluster.Witness)
+		idle := c.Add("idle", cluster.Server)
+		witness := c.Add("witness", cluster.Witness)
 		offer(t, witness, 1, "web")
 		wanted := []byte(`{"serial":9,"names":{"web":"2000-01-01T00:00:00Z"}}`)
 		commit(t, c, store.Txn{Delete: []string{key(webs[0])}, Put: map[string][]byte{

@@ -19,7 +19,8 @@ func (p *Part) Status() any {
 	p.mu.Unlock()
 	lists := p.follower.Status()
 	return status.Section(func(s *status.Snapshot) {
-		if s.Discoveries = lists; len(lists) == 0 {
+		s.Discoveries = lists
+		if len(lists) == 0 {
 			return
 		}
 		configured := map[string]*config.VirtualServer{}

@@ -43,7 +43,8 @@ func (p *Part) SetServers(c *config.Config) { p.Set(c) }
 func (p *Part) Run(ctx context.Context) error {
 	defer p.last.Store(nil)
 	facts := &source{Part: p}
-	watch, blind := doctor.NewWatch(facts), ""
+	watch := doctor.NewWatch(facts)
+	blind := ""
 	defer watch.Close()
 	for pause := time.Second; sleep.For(ctx, pause) == nil; {
 		c := p.config.Load()
@@ -62,7 +63,8 @@ func (p *Part) Run(ctx context.Context) error {
 			p.host.Log.Warn("can't examine all that clients get: the verdict may miss problems", "error", result.Blind)
 			blind = text
 		}
-		if last := p.last.Swap(&result); last == nil || !slices.EqualFunc(last.Problems, result.Problems, sameProblem) {
+		last := p.last.Swap(&result)
+		if last == nil || !slices.EqualFunc(last.Problems, result.Problems, sameProblem) {
 			p.changed()
 		}
 		pause = max(time.Until(sleep.Next(began, time.Second)), 10*(result.Work-facts.waited))
@@ -76,9 +78,11 @@ func sameProblem(a, b status.Problem) bool { return a.Code == b.Code && a.What =
 func (p *Part) Status() any {
 	last := p.last.Load()
 	return status.Section(func(s *status.Snapshot) {
-		if s.Clients = status.ClientsNone; last != nil {
+		s.Clients = status.ClientsNone
+		if last != nil {
 			s.Clients = cmp.Or(last.Clients, s.Clients)
-			s.Diagnosis, s.Acquitted = last.Problems, last.Acquitted
+			s.Diagnosis = last.Problems
+			s.Acquitted = last.Acquitted
 		}
 	})
 }
@@ -106,7 +110,9 @@ func (s *source) Read(ctx context.Context) (*doctor.Director, error) {
 	if err != nil {
 		return nil, fmt.Errorf("take a snapshot: %w", err)
 	}
-	d.Config, d.Routers, d.Pools = s.config.Load(), snapshot.VRRP, snapshot.VirtualServers
+	d.Config = s.config.Load()
+	d.Routers = snapshot.VRRP
+	d.Pools = snapshot.VirtualServers
 	d.SetMachines(snapshot)
 	return d, nil
 }

@@ -25,9 +25,13 @@ func (s sink) nodeExporter(services []lvs.ServiceState) {
 		sum.OutPkts += service.Stats.OutPkts
 		sum.InBytes += service.Stats.InBytes
 		sum.OutBytes += service.Stats.OutBytes
-		address, protocol, mark := service.Addr.Addr().String(), service.Protocol.String(), ""
+		address := service.Addr.Addr().String()
+		protocol := service.Protocol.String()
+		mark := ""
 		if service.Mark != 0 { // as /proc/net/ip_vs writes it
-			address, protocol, mark = "", "FWM", fmt.Sprintf("%08X", service.Mark)
+			address = ""
+			protocol = "FWM"
+			mark = fmt.Sprintf("%08X", service.Mark)
 		}
 		for _, d := range service.Destinations {
 			labels := []string{address, strconv.Itoa(int(service.Addr.Port())), d.Addr.Addr().String(), strconv.Itoa(int(d.Addr.Port())), protocol, mark}

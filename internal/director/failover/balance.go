@@ -44,7 +44,9 @@ func (r *Manager) updateDataPath(all []announce.Ownership, changed bool) {
 	if r.path.Balance == nil || len(vips) == 0 {
 		return
 	}
-	b, own, tookOver := &r.vipState, map[string]bool{}, false
+	b := &r.vipState
+	own := map[string]bool{}
+	tookOver := false
 	for _, h := range all {
 		own[h.Name] = h.Owned && h.Name != staticName
 		tookOver = tookOver || own[h.Name] && !b.master[h.Name]
@@ -86,11 +88,13 @@ func (r *Manager) vipsOf(all []announce.Ownership) []VIP {
 
 // logDataPath logs the result of a data path update: a new error, the recovery from one, or a mismatch that was corrected.
 func (r *Manager) logDataPath(mismatched []netip.Addr, err error) {
-	was, log := r.vipState.lastError, r.host.Log
+	was := r.vipState.lastError
+	log := r.host.Log
 	r.vipState.lastError = ""
 	switch {
 	case err != nil:
-		if r.vipState.lastError = err.Error(); r.vipState.lastError != was {
+		r.vipState.lastError = err.Error()
+		if r.vipState.lastError != was {
 			log.Error("can't tell the data path which VIPs to balance: trying again every second", "error", err)
 		}
 	case was != "":

@@ -20,7 +20,8 @@ import (
 // and a VIP that no virtual router has any more is reset.
 func TestBalance(t *testing.T) {
 	t.Parallel()
-	one, two := netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("192.0.2.101")
+	one := netip.MustParseAddr("192.0.2.100")
+	two := netip.MustParseAddr("192.0.2.101")
 	var notes []string
 	var mismatched []netip.Addr
 	var failure error
@@ -30,7 +31,8 @@ func TestBalance(t *testing.T) {
 			return mismatched, failure
 		},
 	}}
-	r.host.Log, r.changes = slog.New(slog.DiscardHandler), make(chan vrrp.Change, 8)
+	r.host.Log = slog.New(slog.DiscardHandler)
+	r.changes = make(chan vrrp.Change, 8)
 	owned := func(resources []announce.Ownership, changed bool) {
 		r.updateDataPath(resources, changed)
 		for range len(r.changes) {
@@ -46,10 +48,12 @@ func TestBalance(t *testing.T) {
 		{Resources: &announce.Resources{Name: "VI_2", Addresses: []announce.Address{{Prefix: netip.PrefixFrom(two, 32)}}, Lasts: time.Second}},
 	}
 	owned(resources, true)
-	mismatched, failure = []netip.Addr{one}, errors.New("it is another version's")
+	mismatched = []netip.Addr{one}
+	failure = errors.New("it is another version's")
 	owned(resources, false)
 	owned(resources, false)
-	if got := r.vipState.withAlarms([]vrrp.Status{{Instance: vrrp.Instance{Name: "VI_1"}}, {Instance: vrrp.Instance{Name: "VI_2"}}}); len(got[0].Alarms) != 1 || len(got[1].Alarms) != 0 {
+	got := r.vipState.withAlarms([]vrrp.Status{{Instance: vrrp.Instance{Name: "VI_1"}}, {Instance: vrrp.Instance{Name: "VI_2"}}})
+	if len(got[0].Alarms) != 1 || len(got[1].Alarms) != 0 {
 		t.Errorf("alarms of VI_1 and VI_2: %v, %v; want one and none", got[0].Alarms, got[1].Alarms)
 	}
 	failure = nil

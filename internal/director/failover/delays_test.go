@@ -11,7 +11,9 @@ import (
 // TestDelays: an interface change takes effect only if it outlasts its delay.
 func TestDelays(t *testing.T) {
 	t.Parallel()
-	up, down, gone := vrrp.Link{Up: true}, vrrp.Link{Reason: "is down"}, vrrp.Link{Reason: vrrp.LinkGone}
+	up := vrrp.Link{Up: true}
+	down := vrrp.Link{Reason: "is down"}
+	gone := vrrp.Link{Reason: vrrp.LinkGone}
 	d := delays{all: []config.InterfaceDelay{{Name: "eth0", Down: 2 * time.Second, Up: time.Second}}}
 	begin := time.Now()
 	for _, c := range []struct {
@@ -30,7 +32,8 @@ func TestDelays(t *testing.T) {
 		{7 * time.Second, up, true, false},
 		{8 * time.Second, gone, false, false},
 	} {
-		if got, until := d.debounce("eth0", c.link, begin.Add(c.at)); got.Up != c.want || until.IsZero() == c.waits {
+		got, until := d.debounce("eth0", c.link, begin.Add(c.at))
+		if got.Up != c.want || until.IsZero() == c.waits {
 			t.Errorf("after %v: up %v, waits until %v; want %v, %v", c.at, got.Up, until, c.want, c.waits)
 		}
 	}

@@ -96,7 +96,8 @@ func (r *Manager) WriteJSON(w io.Writer) error {
 // forEachInstance calls f with each virtual router's configuration, status and tracked script commands.
 func (r *Manager) forEachInstance(states []vrrp.Status, f func(*config.Config, *config.Instance, *vrrp.Status, []string)) {
 	r.mu.Lock()
-	c, instances := r.config, r.instances
+	c := r.config
+	instances := r.instances
 	r.mu.Unlock()
 	for i := range states {
 		at := slices.IndexFunc(instances, func(in config.Instance) bool { return in.Name == states[i].Name })
@@ -119,20 +120,27 @@ func dataOf(c *config.Config, in *config.Instance, s *vrrp.Status, scripts []str
 		d.MasterPriority = int(s.LastAdvert.Priority)
 	}
 	if in.Auth != nil {
-		d.AuthType, d.AuthData = int(vrrp.AuthPass), in.Auth.Password
+		d.AuthType = int(vrrp.AuthPass)
+		d.AuthData = in.Auth.Password
 		if in.Auth.AH {
 			d.AuthType = int(vrrp.AuthAH)
 		}
 	}
 	n := &in.Notify
-	d.ScriptBackup, d.ScriptMaster, d.ScriptFault, d.ScriptStop = n.Backup.Quoted(), n.Master.Quoted(), n.Fault.Quoted(), n.Stop.Quoted()
-	d.ScriptDeleted, d.Script, d.ScriptLower = n.Deleted.Quoted(), n.Any.Quoted(), n.LowerPriority.Quoted()
+	d.ScriptBackup = n.Backup.Quoted()
+	d.ScriptMaster = n.Master.Quoted()
+	d.ScriptFault = n.Fault.Quoted()
+	d.ScriptStop = n.Stop.Quoted()
+	d.ScriptDeleted = n.Deleted.Quoted()
+	d.Script = n.Any.Quoted()
+	d.ScriptLower = n.LowerPriority.Quoted()
 	h := resourcesOf(in, c)
 	if in.HasIPVLAN() {
 		h.VMACs = append(h.VMACs, ipvlanOf(in))
 	}
 	if i := slices.IndexFunc(h.VMACs, func(v announce.VMAC) bool { return v.Base == in.Interface }); i >= 0 {
-		d.VMACInterface, d.Interface = h.VMACs[i].Name, h.VMACs[i].Name
+		d.VMACInterface = h.VMACs[i].Name
+		d.Interface = h.VMACs[i].Name
 	}
 	for i, v := range slices.Concat(in.VIPs, in.Excluded) {
 		to := &d.VIPs

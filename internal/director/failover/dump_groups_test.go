@@ -29,7 +29,8 @@ func TestLinesForPlugins(t *testing.T) {
 		{}:                                     "Interface = vrrp.1, vmac on eth0, xmit base i/f\n",
 	} {
 		out.Reset()
-		if writeTopology(&out, &config.Instance{Interface: "eth0", VMAC: &config.VMAC{Base: true}}, s, &dumpedData{VMACInterface: "vrrp.1"}, ""); !strings.Contains(out.String(), want) {
+		writeTopology(&out, &config.Instance{Interface: "eth0", VMAC: &config.VMAC{Base: true}}, s, &dumpedData{VMACInterface: "vrrp.1"}, "")
+		if !strings.Contains(out.String(), want) {
 			t.Errorf("%s lacks %q", &out, want)
 		}
 	}

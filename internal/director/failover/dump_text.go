@@ -54,7 +54,8 @@ func vipText(h *announce.Resources, v *config.VIP, a *announce.Address, set bool
 
 // routeText formats a route as in keepalived's dumps. It covers only the common options.
 func routeText(r *config.Route) string {
-	how, family := "prepend ", word(r.To.Addr().Is6(), "inet6", "inet")
+	how := "prepend "
+	family := word(r.To.Addr().Is6(), "inet6", "inet")
 	if r.Type != "unicast" {
 		how = "add " + r.Type + " "
 	}

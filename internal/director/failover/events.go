@@ -55,7 +55,8 @@ func (r *Manager) applied() <-chan struct{} {
 // emit publishes a change as an event with keepalived's wording, and passes state transitions to connection sync.
 func (r *Manager) emit(c vrrp.Change) {
 	r.mu.Lock()
-	now, before := &r.config.VRRP, r.oldInstances
+	now := &r.config.VRRP
+	before := r.oldInstances
 	r.mu.Unlock()
 	switch {
 	case c.Alarm != nil:
@@ -84,7 +85,8 @@ func findInstance(instances []config.Instance, name string) *config.Instance {
 func stateEvent(c vrrp.Change, now *config.VRRP, before []config.Instance) status.Event {
 	e := status.Event{Kind: status.KindVRRP, State: c.To.String(), Instance: c.Name, Priority: c.Priority, Reason: c.Why}
 	if c.Group {
-		e.Kind, e.Priority = status.KindVRRPGroup, 0
+		e.Kind = status.KindVRRPGroup
+		e.Priority = 0
 		e.Message = fmt.Sprintf("VRRP_Group(%s) Syncing instances to %s state", c.Name, e.State)
 		if i := slices.IndexFunc(now.Groups, func(g config.SyncGroup) bool { return g.Name == c.Name }); i >= 0 {
 			e.Origin.Group = &now.Groups[i]
@@ -97,11 +99,14 @@ func stateEvent(c vrrp.Change, now *config.VRRP, before []config.Instance) statu
 	case vrrp.Failed:
 		e.Level = slog.LevelWarn
 	case vrrp.Init:
-		e.State, e.Message = "STOP", fmt.Sprintf("(%s) Stopped", c.Name)
+		e.State = "STOP"
+		e.Message = fmt.Sprintf("(%s) Stopped", c.Name)
 		if was := findInstance(before, c.Name); c.Deleted && was != nil {
 			deleted := *was
 			deleted.Notify.Fault = nil // keepalived tells only the generic script and the FIFO of this FAULT
-			e.State, e.Message, e.Origin.Instance = "FAULT", fmt.Sprintf("(%s) Deleted", c.Name), &deleted
+			e.State = "FAULT"
+			e.Message = fmt.Sprintf("(%s) Deleted", c.Name)
+			e.Origin.Instance = &deleted
 			if was.Notify.ReportDeleted {
 				e.State = "DELETED"
 			}
@@ -132,10 +137,13 @@ func alarmEvent(c vrrp.Change, in *config.Instance) status.Event {
 	a := c.Alarm
 	e := status.Event{Kind: status.KindVRRPAlarm, Instance: c.Name, Priority: c.Priority, Origin: status.Origin{Instance: in}}
 	if a.Over {
-		e.State, e.Message = "OVER", fmt.Sprintf("(%s) It is over: %s", c.Name, a.What)
+		e.State = "OVER"
+		e.Message = fmt.Sprintf("(%s) It is over: %s", c.Name, a.What)
 		return e
 	}
-	e.State, e.Level = strings.ToUpper(string(a.Problem)), slog.LevelError
-	e.Message, e.Reason = fmt.Sprintf("(%s) ALARM: %s", c.Name, a.What), a.Advice
+	e.State = strings.ToUpper(string(a.Problem))
+	e.Level = slog.LevelError
+	e.Message = fmt.Sprintf("(%s) ALARM: %s", c.Name, a.What)
+	e.Reason = a.Advice
 	return e
 }

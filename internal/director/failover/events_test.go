@@ -87,7 +87,9 @@ func TestScriptsOfDeleted(t *testing.T) {
 func TestEventsWaitForAddresses(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		began, got, applied := time.Now(), make(chan string, 3), make(chan struct{})
+		began := time.Now()
+		got := make(chan string, 3)
+		applied := make(chan struct{})
 		r := &Manager{sync: &notedSync{}, config: &config.Config{}, changes: make(chan vrrp.Change, 3)}
 		r.host.Emit = func(e status.Event) { got <- fmt.Sprint(e.Instance, " ", time.Since(began)) }
 		r.queueChange(vrrp.Change{Name: "a", To: vrrp.Master})

@@ -46,8 +46,10 @@ func (r *movedRouter) Yield(_ string, s vrrp.Handover, _ string) {
 func TestFailover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		router := &movedRouter{status: vrrp.Status{State: vrrp.Master}}
-		router.status.Name, router.status.Settings.Interval = "VI_1", 100*time.Millisecond
-		d, root := mover{router}, status.Cause{By: "root"}
+		router.status.Name = "VI_1"
+		router.status.Settings.Interval = 100 * time.Millisecond
+		d := mover{router}
+		root := status.Cause{By: "root"}
 		if _, err := d.GiveUp(t.Context(), "VI_2", time.Time{}, root); !errors.Is(err, status.ErrNoInstance) {
 			t.Errorf("one that is not there: %v", err)
 		}

@@ -23,7 +23,9 @@ func Foresee(ctx context.Context, c *config.Config, run bool, bfd func(session s
 		return nil
 	}
 	t := newTrackers(nil, slog.New(slog.DiscardHandler))
-	t.config, t.tracks, t.vips = c, c.VRRP.Tracks(), map[netip.Addr]bool{}
+	t.config = c
+	t.tracks = c.VRRP.Tracks()
+	t.vips = map[netip.Addr]bool{}
 	own, _ := announce.OwnAddresses() // only FULLNAT needs them
 	instances, resources := routersOf(c, placeLocal(c, own))
 	for i := range resources {
@@ -90,7 +92,9 @@ func (t *trackers) tryScripts(ctx context.Context) {
 				for try := 1; ; try++ {
 					healthy, why := tryScript(ctx, &s, &t.config.Global)
 					if healthy || ctx.Err() == nil {
-						state.unknown, state.healthy, state.why = false, healthy, why
+						state.unknown = false
+						state.healthy = healthy
+						state.why = why
 					}
 					if healthy || ctx.Err() != nil || try >= min(s.Fall, mostTries) {
 						return
@@ -117,7 +121,8 @@ func (t *trackers) forecast(in *config.Instance, faults []string, ran bool) (f s
 	for _, list := range listsOf(t.tracks[in.Name]) {
 		for _, tracked := range list.of {
 			if i := slices.IndexFunc(faults, func(s string) bool { return strings.HasPrefix(s, list.kind+" "+tracked.Name+": ") }); i >= 0 {
-				f.Faults[i].At, f.Faults[i].Keyword = tracked.At, ""
+				f.Faults[i].At = tracked.At
+				f.Faults[i].Keyword = ""
 			}
 			if t.stateOf(list.kind, tracked.Name).unknown {
 				text := tracked.Name + " was not tried: " + untriedReasons[list.kind]

@@ -64,14 +64,16 @@ func TestForesee(t *testing.T) {
 			for _, n := range append(f.Faults, f.Untried...) {
 				got += fmt.Sprintf("; %d: %s", n.At.Line, strings.TrimPrefix(n.Keyword+": "+n.Text, ": "))
 			}
-			if got = strings.ReplaceAll(got, folder, "FOLDER"); got != row.want {
+			got = strings.ReplaceAll(got, folder, "FOLDER")
+			if got != row.want {
 				t.Errorf("%s: got %q, want %q", row.name, got, row.want)
 			}
 		}
 		ended, end := context.WithCancel(t.Context())
 		end()
 		c, _ := configtest.Load(t, strings.ReplaceAll(script+"\"/bin/sleep 60\";};"+vrrpInstance("1", "track_script {;s;}"), ";", "\n"))
-		if f := Foresee(ended, c, true, nil)[0]; len(f.Faults) > 0 || len(f.Untried) != 1 || !strings.Contains(f.Untried[0].Text, "has not ended") {
+		f := Foresee(ended, c, true, nil)[0]
+		if len(f.Faults) > 0 || len(f.Untried) != 1 || !strings.Contains(f.Untried[0].Text, "has not ended") {
 			t.Errorf("a script that outlasts the check: %+v", f)
 		}
 	}, links.Interface{Name: "eth0", Addresses: []string{"192.0.2.1/24"}})

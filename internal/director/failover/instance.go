@@ -17,7 +17,8 @@ func routersOf(c *config.Config, local map[string][]announce.Address) (instances
 		in := &c.VRRP.Instances[i]
 		held := resourcesOf(in, c)
 		held.Addresses = append(held.Addresses, local[in.Name]...)
-		instances, resources = append(instances, instanceOf(in, c)), append(resources, held)
+		instances = append(instances, instanceOf(in, c))
+		resources = append(resources, held)
 	}
 	return instances, resources
 }

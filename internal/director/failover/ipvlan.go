@@ -32,24 +32,30 @@ func addIPVLANs(instances []config.Instance, held []announce.Resources, static *
 		if !in.HasIPVLAN() {
 			continue
 		}
-		link, err := ipvlanOf(in), errSharesParent
+		link := ipvlanOf(in)
+		err := errSharesParent
 		if !slices.ContainsFunc(held, func(h announce.Resources) bool { return hasVMACOn(&h, in.Interface) }) {
 			err = try(&link)
 		}
-		device, metric := link.Name, metricOn(link.Name, in.Routes)
+		device := link.Name
+		metric := metricOn(link.Name, in.Routes)
 		if err == nil {
 			static.VMACs = append(static.VMACs, link)
 		} else {
-			device, metric = in.Interface, 0
+			device = in.Interface
+			metric = 0
 			log.Warn("can't create the interface of use_ipvlan: its addresses go on "+device, "instance", in.Name, "error", err)
 		}
 		for n := range held[i].Addresses {
 			if a := &held[i].Addresses[n]; a.Device == link.Name {
-				a.Device, a.Metric, a.Extra = device, metric, false
+				a.Device = device
+				a.Metric = metric
+				a.Extra = false
 			}
 		}
 		if len(in.Peers) > 0 || in.TrackSource {
-			device, metric = in.Interface, 0
+			device = in.Interface
+			metric = 0
 		}
 		if in.VMAC.Addr.IsValid() {
 			static.Addresses = append(static.Addresses, announce.Address{Prefix: in.VMAC.Addr, Device: device, Metric: metric, Static: true})

@@ -56,7 +56,8 @@ func (h *hostLinks) setAddresses(all []netlink.Addr, err error) error {
 	}
 	h.addresses = map[int][]netip.Addr{}
 	for _, a := range all {
-		if addr, ok := netip.AddrFromSlice(a.IP); ok && a.Flags&(unix.IFA_F_TENTATIVE|unix.IFA_F_DADFAILED) == 0 {
+		addr, ok := netip.AddrFromSlice(a.IP)
+		if ok && a.Flags&(unix.IFA_F_TENTATIVE|unix.IFA_F_DADFAILED) == 0 {
 			h.addresses[a.LinkIndex] = append(h.addresses[a.LinkIndex], addr.Unmap())
 			h.addresses[0] = append(h.addresses[0], addr.Unmap())
 		}
@@ -118,7 +119,8 @@ func (t *trackers) debounceLinks() (next time.Time) {
 	t.links = make(map[string]vrrp.Link, len(names))
 	for name := range names {
 		link, until := t.delays.debounce(name, t.host.link(name, t.vips), time.Now())
-		t.links[name], next = link, loop.Earlier(next, until)
+		t.links[name] = link
+		next = loop.Earlier(next, until)
 	}
 	return next
 }
@@ -129,7 +131,9 @@ const linkRetryInterval = 200 * time.Millisecond
 // followLinks passes interface changes to the virtual routers, until ctx ends.
 func (t *trackers) followLinks(ctx context.Context) {
 	t.mu.Lock()
-	host, vips, none := t.host, t.vips, len(t.tracks) == 0
+	host := t.host
+	vips := t.vips
+	none := len(t.tracks) == 0
 	t.mu.Unlock()
 	if none {
 		return

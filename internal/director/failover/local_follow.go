@@ -34,7 +34,8 @@ func (m *localMover) set(c *config.Config, resources []announce.Resources) {
 	defer m.mu.Unlock()
 
 	before := m.staticAddresses()
-	m.config, m.resources = c, resources
+	m.config = c
+	m.resources = resources
 	m.removed = m.stillNeeded(before)
 	m.announce()
 
@@ -104,7 +105,8 @@ func (m *localMover) indexOnLoopback(a announce.Address) int {
 }
 
 func (m *localMover) move(networks []announce.OwnAddress) {
-	resources, moved := slices.Clone(m.resources), false
+	resources := slices.Clone(m.resources)
+	moved := false
 	for i := range resources {
 		addresses := slices.Clone(resources[i].Addresses) // the announcer reads the old ones
 		for j, a := range addresses {

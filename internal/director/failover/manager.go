@@ -116,11 +116,13 @@ func (r *Manager) Run(ctx context.Context) error {
 
 // Set applies a configuration. Virtual routers that it doesn't change keep running undisturbed.
 func (r *Manager) Set(c *config.Config) {
-	began, local := time.Now(), r.localAddresses(c)
+	began := time.Now()
+	local := r.localAddresses(c)
 	r.mu.Lock()
 	first := r.config == nil
 	r.config, r.instances, r.oldInstances = c, c.VRRP.Instances, r.instances
-	r.vips, r.vipsByName = map[netip.Addr]bool{}, map[string][]netip.Addr{}
+	r.vips = map[netip.Addr]bool{}
+	r.vipsByName = map[string][]netip.Addr{}
 	instances, resources := routersOf(c, local)
 	for i := range resources {
 		held := &resources[i]
@@ -160,7 +162,8 @@ func (r *Manager) renewLeases(name string, lasts time.Duration) {
 		return
 	}
 	r.mu.Lock()
-	vips, failed := r.vipsByName[name], r.renewFailed
+	vips := r.vipsByName[name]
+	failed := r.renewFailed
 	r.mu.Unlock()
 	err := r.path.Renew(vips, lasts)
 	if err != nil && !failed {

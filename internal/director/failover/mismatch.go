@@ -49,7 +49,8 @@ func (b *vipState) setAlarms(alarms map[string]vrrp.Alarm) (before map[string]vr
 			alarms[name] = a
 		}
 	}
-	before, b.alarms = b.alarms, maps.Clone(alarms)
+	before = b.alarms
+	b.alarms = maps.Clone(alarms)
 	return before
 }
 

@@ -57,7 +57,8 @@ func readProcess(pid int, withArguments bool) (process, error) {
 	}
 	p := process{pid: pid, name: rest[:end]}
 	if withArguments {
-		if text, err = os.ReadFile(folder + "/cmdline"); len(text) > 0 {
+		text, err = os.ReadFile(folder + "/cmdline")
+		if len(text) > 0 {
 			p.args = strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00")
 		}
 	}

@@ -47,7 +47,8 @@ func addressOf(v *config.VIP) announce.Address {
 		}
 	}
 	if v.Preferred != nil && *v.Preferred >= 0 {
-		a.Expires, a.Preferred = true, *v.Preferred
+		a.Expires = true
+		a.Preferred = *v.Preferred
 	}
 	return a
 }

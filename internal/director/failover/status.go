@@ -15,9 +15,11 @@ func (r *Manager) Status() any {
 		all = append(all, routerStatus(&s))
 		all[len(all)-1].FailingScripts = r.trackers.failingScripts(s.Name)
 	}
-	failed, unread := setupErrors(r.announcer.Problems()), r.trackers.unreadFiles()
+	failed := setupErrors(r.announcer.Problems())
+	unread := r.trackers.unreadFiles()
 	return status.Section(func(s *status.Snapshot) {
-		s.VRRP, s.SetupErrors = all, failed
+		s.VRRP = all
+		s.SetupErrors = failed
 		s.LeftOut = slices.Concat(s.LeftOut, unread) // the pools have set theirs
 		s.Unsynced = len(all) > 0 && len(s.VirtualServers) > 0 && s.Sync == nil
 	})

@@ -45,11 +45,13 @@ func (h *testHost) load(text string, master ...string) {
 	must.NoError(h.t, os.WriteFile(file, []byte(strings.ReplaceAll(text, ";", "\n")), 0o600))
 	c, _, err := config.Load(file, config.Options{})
 	must.NoError(h.t, err)
-	all, own := []announce.Resources{staticOf(&c.VRRP)}, map[string]bool{}
+	all := []announce.Resources{staticOf(&c.VRRP)}
+	own := map[string]bool{}
 	for i := range c.VRRP.Instances {
 		r := resourcesOf(&c.VRRP.Instances[i], c)
 		r.Lasts = 0 // there are no adverts to renew the addresses
-		all, own[r.Name] = append(all, r), slices.Contains(master, r.Name)
+		all = append(all, r)
+		own[r.Name] = slices.Contains(master, r.Name)
 	}
 	h.Set(all)
 	h.SetOwned(own)

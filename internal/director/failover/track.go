@@ -61,7 +61,9 @@ func (t *trackers) set(c *config.Config, vips map[netip.Addr]bool, apply func(vr
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.stop()
-	t.config, t.tracks, t.vips = c, c.VRRP.Tracks(), vips
+	t.config = c
+	t.tracks = c.VRRP.Tracks()
+	t.vips = vips
 	t.read()
 	t.sent = t.inputs()
 	apply(t.sent)

@@ -36,7 +36,8 @@ func (t *trackers) needsArguments() bool {
 // on exits.
 func (t *trackers) followProcesses(ctx context.Context) {
 	t.mu.Lock()
-	none, withArguments := len(t.processes) == 0, t.needsArguments()
+	none := len(t.processes) == 0
+	withArguments := t.needsArguments()
 	t.mu.Unlock()
 	if none {
 		return
@@ -76,7 +77,8 @@ func (t *trackers) countProcesses(all []process, err error) (needed []int) {
 			if !matches(p, running) {
 				continue
 			}
-			if n++; n <= p.Quorum {
+			n++
+			if n <= p.Quorum {
 				needed = append(needed, running.pid)
 			}
 		}

@@ -90,7 +90,8 @@ func (t *trackers) runScriptOnce(ctx context.Context, s *config.TrackScript, g *
 func tryScript(ctx context.Context, s *config.TrackScript, g *config.Global) (healthy bool, why string) {
 	c := script.Command{Args: s.Script.Command, User: s.Script.User, Group: s.Script.Group, Timeout: s.Timeout}
 	if c.User == "" {
-		c.User, c.Group = g.ScriptUser, g.ScriptGroup
+		c.User = g.ScriptUser
+		c.Group = g.ScriptGroup
 	}
 	if c.Timeout == 0 {
 		c.Timeout = s.Interval
@@ -106,7 +107,9 @@ func tryScript(ctx context.Context, s *config.TrackScript, g *config.Global) (he
 // in a row, except that the first result always counts.
 func (s *scriptState) record(healthy bool, why string, rise, fall int) (changed bool) {
 	if s.unknown {
-		s.unknown, s.healthy, s.why = false, healthy, why
+		s.unknown = false
+		s.healthy = healthy
+		s.why = why
 		return true
 	}
 	if healthy == s.healthy {
@@ -117,10 +120,13 @@ func (s *scriptState) record(healthy bool, why string, rise, fall int) (changed 
 	if healthy {
 		needed = rise
 	}
-	if s.count++; s.count < needed {
+	s.count++
+	if s.count < needed {
 		return false
 	}
-	s.healthy, s.count, s.why = healthy, 0, why
+	s.healthy = healthy
+	s.count = 0
+	s.why = why
 	return true
 }
 
@@ -132,7 +138,8 @@ func (t *trackers) failingScripts(instance string) (failing []status.FailingScri
 		return nil
 	}
 	for _, tracked := range t.tracks[instance].Scripts {
-		if s := t.scripts[tracked.Name]; s != nil && !s.healthy && !s.unknown && tracked.Weight != 0 && !tracked.Reverse {
+		s := t.scripts[tracked.Name]
+		if s != nil && !s.healthy && !s.unknown && tracked.Weight != 0 && !tracked.Reverse {
 			failing = append(failing, status.FailingScript{Name: tracked.Name, Weight: tracked.Weight, Reason: s.why})
 		}
 	}

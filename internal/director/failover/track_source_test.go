@@ -17,7 +17,8 @@ func TestUnicastSource(t *testing.T) {
 		want []string
 	}{{"192.0.2.9", []string{"this host does not have 192.0.2.1, its unicast_src_ip"}}, {"192.0.2.1", nil}, {"192.0.2.9", nil}} {
 		track.host.addresses = map[int][]netip.Addr{0: {netip.MustParseAddr(step.has)}}
-		if got := track.evaluate(&track.config.VRRP.Instances[0]); !slices.Equal(got.Faults, step.want) || got.Deaf != (step.want != nil) {
+		got := track.evaluate(&track.config.VRRP.Instances[0])
+		if !slices.Equal(got.Faults, step.want) || got.Deaf != (step.want != nil) {
 			t.Errorf("with %s: %+v, want the faults %q", step.has, got, step.want)
 		}
 	}

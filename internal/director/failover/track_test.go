@@ -125,7 +125,8 @@ func TestEvaluate(t *testing.T) {
 		group   = "vrrp_sync_group G {\ngroup {\nVI_1\n}\n"
 		statics = "track_group T {\ngroup {\nVI_1\n}\n}\ntrack_group U {\ngroup {\nVI_2\n}\n}\n"
 	)
-	down, fine := vrrp.Tracked{Priority: 100, Faults: []string{"interface eth1: is down"}}, vrrp.Tracked{Priority: 100}
+	down := vrrp.Tracked{Priority: 100, Faults: []string{"interface eth1: is down"}}
+	fine := vrrp.Tracked{Priority: 100}
 	for _, c := range []struct {
 		name, instance, after string
 		want                  vrrp.Tracked
@@ -171,7 +172,8 @@ func TestEvaluate(t *testing.T) {
 // TestFailingScripts: a script without a weight causes a FAULT instead, and a reversed one is meant to fail.
 func TestFailingScripts(t *testing.T) {
 	t.Parallel()
-	text, states := "", map[string]*scriptState{"light": {why: "exit status 1"}, "good": {healthy: true}, "new": {unknown: true}, "vital": {}, "reversed": {}}
+	text := ""
+	states := map[string]*scriptState{"light": {why: "exit status 1"}, "good": {healthy: true}, "new": {unknown: true}, "vital": {}, "reversed": {}}
 	for name := range states {
 		text += "vrrp_script " + name + " {\nscript /bin/false\n}\n"
 	}

@@ -13,7 +13,8 @@ func (t *trackers) evaluate(in *config.Instance) vrrp.Tracked {
 	if in.FaultNoPeer && len(in.Peers) == 0 {
 		result.Faults = append(result.Faults, "it has no unicast_peer")
 	}
-	if result.Deaf = t.awaitsSource(in); result.Deaf {
+	result.Deaf = t.awaitsSource(in)
+	if result.Deaf {
 		result.Faults = append(result.Faults, fmt.Sprintf("this host does not have %s, its unicast_src_ip", in.Source))
 	}
 	for _, list := range listsOf(t.tracks[in.Name]) {

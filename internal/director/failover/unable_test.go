@@ -14,7 +14,8 @@ func TestUnableAndCutOffAddUp(t *testing.T) {
 	r.SetCutOff(map[string]bool{"cut off": true})
 	for name, want := range map[string]int{"unable": vrrp.LastResort, "cut off": vrrp.LastResort, "well": 100} {
 		r.trackers.tracks = map[string]*config.Track{name: {}}
-		if got := r.trackers.evaluate(&config.Instance{Name: name, Priority: 100}); got.Priority != want || len(got.Faults) > 0 {
+		got := r.trackers.evaluate(&config.Instance{Name: name, Priority: 100})
+		if got.Priority != want || len(got.Faults) > 0 {
 			t.Errorf("%s: %+v, want priority %d", name, got, want)
 		}
 	}

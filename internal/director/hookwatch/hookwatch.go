@@ -86,7 +86,8 @@ func (p *Part) check() error {
 	}
 	faulty := len(faults.Lost)+faults.Deleted > 0 || faults.Error != ""
 	confirmed := p.suspect
-	p.health, p.suspect = health, faulty
+	p.health = health
+	p.suspect = faulty
 	if faulty && !confirmed {
 		return nil
 	}

@@ -85,12 +85,14 @@ func TestReportsWhatLasts(t *testing.T) {
 		p.Status().(status.Section)(&s)
 		return fmt.Sprintf("%v %s", s.Hooks.Lost, unable)
 	}
-	fine, lost := &datapath.Health{}, unhooked("eth0")
+	fine := &datapath.Health{}
+	lost := unhooked("eth0")
 	health = lost
 	p.Gate().Set(site())
 	got := []string{reported()}
 	for _, health = range []*datapath.Health{fine, lost, fine, lost, lost, nil, fine} {
-		if err = nil; health == nil {
+		err = nil
+		if health == nil {
 			err = io.EOF
 		}
 		if failed := p.check() != nil; failed != (err != nil) {

@@ -54,10 +54,12 @@ func needsOf(c *config.Config) *needs {
 		for _, vip := range slices.Concat(in.VIPs, in.Excluded) {
 			n.vips[vip.Prefix.Addr()] = true
 			if nat, served := usesNAT[vip.Prefix.Addr()]; served || marks {
-				x.interfaces, x.nat = append(x.interfaces, cmp.Or(vip.Device, in.Interface)), x.nat || nat || marksUseNAT
+				x.interfaces = append(x.interfaces, cmp.Or(vip.Device, in.Interface))
+				x.nat = x.nat || nat || marksUseNAT
 			}
 		}
-		n.instances, n.interfaces = append(n.instances, x), append(n.interfaces, x.interfaces...)
+		n.instances = append(n.instances, x)
+		n.interfaces = append(n.interfaces, x.interfaces...)
 	}
 	slices.Sort(n.interfaces)
 	n.interfaces = slices.Compact(n.interfaces)
@@ -87,11 +89,13 @@ func (n *needs) entrances(interfaceTo func(netip.Addr) string) []string {
 // members of their sync groups and, if NAT is affected, the instances without services, which may hold the real servers'
 // gateway address. The data path's health (h) is nil if none is loaded.
 func (n *needs) unable(h *datapath.Health) map[string]bool {
-	unable, nat := map[string]bool{}, false
+	unable := map[string]bool{}
+	nat := false
 	unhooked := func(name string) bool { return h.Unhooked[name] != nil }
 	for _, x := range n.instances {
 		if len(x.interfaces) > 0 && (h == nil || h.NoNextHops || x.nat && h.NoNAT || slices.ContainsFunc(x.interfaces, unhooked)) {
-			unable[x.name], nat = true, nat || x.nat
+			unable[x.name] = true
+			nat = nat || x.nat
 		}
 	}
 	for _, x := range n.instances {

@@ -34,7 +34,8 @@ type routeWatch struct {
 // error, the last result stands.
 func (w *routeWatch) update(now time.Time, drops uint64, families map[lvs.Family]bool) []string {
 	dropping := w.counted && drops > w.drops
-	w.counted, w.drops = true, drops
+	w.counted = true
+	w.drops = drops
 	if dropping {
 		w.lastDrop = now
 	} else if len(w.missing) == 0 || now.Sub(w.lastDrop) > dropMemory {

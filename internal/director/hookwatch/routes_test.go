@@ -11,7 +11,8 @@ import (
 
 func TestMissingDefaultRoute(t *testing.T) {
 	var w routeWatch
-	now, families := time.Now(), needsOf(site()).natFamilies
+	now := time.Now()
+	families := needsOf(site()).natFamilies
 	for _, step := range []struct {
 		name  string
 		after time.Duration

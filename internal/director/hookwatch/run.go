@@ -32,8 +32,11 @@ func (p *Part) Run(ctx context.Context) error {
 		begin := time.Now()
 		if err := p.check(); err == nil {
 			failures = 0
-		} else if failures++; failures == maxErrors {
-			return err
+		} else {
+			failures++
+			if failures == maxErrors {
+				return err
+			}
 		}
 		rest := min(max(restFactor*time.Since(begin), minRest), pollInterval)
 		retry := failures > 0 || p.isFailing()
@@ -75,7 +78,8 @@ func (p *Part) awaitChange(ctx context.Context, watcher *rtnl.Watcher) {
 	for full, pause := sleep.Tick(fullInterval), sleep.Paced(pollInterval, 0); ; {
 		select {
 		case <-time.After(pause):
-			if begin := time.Now(); health == nil || health.Holds() {
+			begin := time.Now()
+			if health == nil || health.Holds() {
 				pause = sleep.Paced(pollInterval, restFactor*time.Since(begin)) // hundreds of interfaces take a while
 				continue
 			}

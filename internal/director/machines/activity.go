@@ -68,18 +68,21 @@ func flowsOf(services []lvs.ServiceState, routers []status.RouterStatus) map[str
 	}
 	flows := map[string]status.Flow{}
 	for i := range services {
-		s, servers := &services[i], map[string]status.Flow{}
+		s := &services[i]
+		servers := map[string]status.Flow{}
 		for j := range s.Destinations {
 			d := &s.Destinations[j]
 			f := flowOf(d.Stats.Rate)
 			if !standby[s.Addr.Addr()] {
-				f.Active, f.Inactive = uint64(d.ActiveConns), uint64(d.InactConns)
+				f.Active = uint64(d.ActiveConns)
+				f.Inactive = uint64(d.InactConns)
 			}
 			if f.Active+f.Inactive > 0 || d.Stats.Rate != (lvs.Rate{}) {
 				servers[d.Addr.String()] = f
 			}
 		}
-		if f := flowOf(s.Stats.Rate); len(servers) > 0 || s.Stats.Rate != (lvs.Rate{}) {
+		f := flowOf(s.Stats.Rate)
+		if len(servers) > 0 || s.Stats.Rate != (lvs.Rate{}) {
 			f.Servers = servers
 			flows[s.Text()] = f
 		}
@@ -94,7 +97,8 @@ func flowOf(r lvs.Rate) status.Flow {
 // takeNews stores a peer's response and shifts the event times to our clock. asked is when the request was sent, and
 // ownName is our router_id.
 func (d *peer) takeNews(n *news, asked time.Time, ownName string) {
-	d.snapshot, d.flows = &n.Snapshot, n.Flows
+	d.snapshot = &n.Snapshot
+	d.flows = n.Flows
 	if len(n.Events) == 0 {
 		return
 	}
@@ -105,7 +109,9 @@ func (d *peer) takeNews(n *news, asked time.Time, ownName string) {
 	name := d.summary(ownName).Name
 	for i := range n.Events {
 		e := &n.Events[i]
-		e.Director, e.Time, d.mark = name, e.Time.Add(skew), bookmark{n.Started, e.Seq}
+		e.Director = name
+		e.Time = e.Time.Add(skew)
+		d.mark = bookmark{n.Started, e.Seq}
 	}
 	d.events = worthKeeping(slices.Concat(d.events, n.Events))
 }

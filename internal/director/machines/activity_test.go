@@ -41,7 +41,8 @@ func TestEventsOfAnotherDirector(t *testing.T) {
 		happen(status.KindVRRP, status.KindCheck)
 		happen()
 		happen(status.KindServer)
-		started, journal = time.Now(), nil
+		started = time.Now()
+		journal = nil
 		happen(status.KindBFD)
 
 		var got []string
@@ -51,7 +52,8 @@ func TestEventsOfAnotherDirector(t *testing.T) {
 		if diff := cmp.Diff([]string{"lvs2 vrrp 0s ago", "lvs2 server 0s ago", "lvs2 bfd 0s ago"}, got); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
-		if happen(slices.Repeat([]status.Kind{status.KindServer}, 1000)...); len(d.events) != keptEvents {
+		happen(slices.Repeat([]status.Kind{status.KindServer}, 1000)...)
+		if len(d.events) != keptEvents {
 			t.Errorf("%d events are kept, want %d", len(d.events), keptEvents)
 		}
 	})

@@ -104,7 +104,8 @@ func TestSendBy(t *testing.T) {
 
 func TestSite(t *testing.T) {
 	c := &clientChecksOf(checkedConfig(t, "http://a/"), nil)[0].checkPlan
-	vip, server := []netip.Addr{c.service.Addr.Addr()}, netip.MustParseAddrPort("192.0.2.11:80")
+	vip := []netip.Addr{c.service.Addr.Addr()}
+	server := netip.MustParseAddrPort("192.0.2.11:80")
 	vrrp := func(state string) []status.RouterStatus { return []status.RouterStatus{{State: state, Addresses: vip}} }
 	for name, row := range map[string]struct {
 		status.Snapshot

@@ -39,27 +39,37 @@ func (c *contact) note(asked time.Time, err error) []status.Event {
 	e := status.Event{Kind: kindMachine, Level: slog.LevelWarn}
 	switch {
 	case err == nil:
-		c.State, c.LastSeen = status.Answers, asked
-		e.State, e.Message, e.Level = "ANSWERS", "answers", slog.LevelInfo
+		c.State = status.Answers
+		c.LastSeen = asked
+		e.State = "ANSWERS"
+		e.Message = "answers"
+		e.Level = slog.LevelInfo
 	case errors.Is(err, trust.ErrOtherKey) || errors.Is(err, trust.ErrAnswer):
-		c.State, e.State, e.Message = status.Refused, "REFUSED", "is refused"
+		c.State = status.Refused
+		e.State = "REFUSED"
+		e.Message = "is refused"
 	case c.LastSeen.IsZero():
 		c.State = status.Unheard
 	case time.Since(c.LastSeen) < silentAfter:
 		return nil
 	default:
-		c.State, e.State, e.Message = status.Silent, "SILENT", "is silent"
+		c.State = status.Silent
+		e.State = "SILENT"
+		e.Message = "is silent"
 	}
-	if c.Error = ""; err != nil {
+	c.Error = ""
+	if err != nil {
 		c.Error = err.Error()
 	}
 	if c.State == was {
 		return nil
 	}
-	if c.Since = asked; c.State == status.Unheard || was == status.Asking && err == nil {
+	c.Since = asked
+	if c.State == status.Unheard || was == status.Asking && err == nil {
 		return nil
 	}
-	e.Message, e.Reason = fmt.Sprintf("The %s at %s %s", c.role, c.address, e.Message), c.Error
+	e.Message = fmt.Sprintf("The %s at %s %s", c.role, c.address, e.Message)
+	e.Reason = c.Error
 	return []status.Event{e}
 }
 

@@ -32,11 +32,13 @@ func differences(here, there *status.Snapshot) (list []status.Difference) {
 		case b == nil:
 			d.Here = key.Text()
 		default:
-			if d = comparePools(a, b); d.Setting == "" {
+			d = comparePools(a, b)
+			if d.Setting == "" {
 				continue
 			}
 		}
-		d.Service, d.Instance = key.Text(), instances[key.Addr.Addr()]
+		d.Service = key.Text()
+		d.Instance = instances[key.Addr.Addr()]
 		list = append(list, d)
 	}
 	slices.SortFunc(list, func(a, b status.Difference) int {
@@ -47,7 +49,8 @@ func differences(here, there *status.Snapshot) (list []status.Difference) {
 
 // sharedVIPs maps each VIP that both directors run VRRP for to the name of our virtual router.
 func sharedVIPs(here, there *status.Snapshot) map[netip.Addr]string {
-	ours, shared := map[netip.Addr]string{}, map[netip.Addr]string{}
+	ours := map[netip.Addr]string{}
+	shared := map[netip.Addr]string{}
 	for i := range here.VRRP {
 		for _, vip := range here.VRRP[i].Addresses {
 			ours[vip] = here.VRRP[i].Name

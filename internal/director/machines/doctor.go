@@ -41,7 +41,8 @@ func (p *Part) SendByHand(ctx context.Context, c *config.Config, visit *checker.
 				if len(site.Senders) == 0 {
 					site.Senders = []clientcheck.Sender{{Name: "this director", Send: sendByRouter}}
 				}
-				site.Brief, site.Trials = visit == nil, nil
+				site.Brief = visit == nil
+				site.Trials = nil
 				check.Round(ctx, site)
 			}
 			result := check.Status()
@@ -90,7 +91,8 @@ func plansByHand(c *config.Config, visit *checker.Visit) (plans []checkPlan) {
 	vip, _ := netip.ParseAddr(visit.Host()) // a name matches every VIP
 	for i := range c.VirtualServers {
 		for _, key := range c.VirtualServers[i].Services {
-			if port := key.Addr.Port(); key.Protocol == lvs.TCP && (port == 0 || port == visit.Port()) && (!vip.IsValid() || vip == key.Addr.Addr()) {
+			port := key.Addr.Port()
+			if key.Protocol == lvs.TCP && (port == 0 || port == visit.Port()) && (!vip.IsValid() || vip == key.Addr.Addr()) {
 				settings := c.VirtualServers[i].ClientCheck
 				if settings == nil || settings.URL != visit.URL {
 					settings = &config.ClientCheck{Visit: *visit}
@@ -135,7 +137,8 @@ func (p *Part) Sides(ctx context.Context, c *config.Config) (sides []examine.Sid
 			} else if err != nil {
 				answer.Error = err.Error()
 			}
-			sides[i].Findings, sides[i].Error = answer.Faults[:min(len(answer.Faults), wire.MaxFaults)], answer.Error
+			sides[i].Findings = answer.Faults[:min(len(answer.Faults), wire.MaxFaults)]
+			sides[i].Error = answer.Error
 			return nil
 		})
 	}
@@ -152,7 +155,8 @@ func checkupsOf(c *config.Config) map[netip.Addr]wire.Checkup {
 		for j := range v.RealServers {
 			d := &v.RealServers[j].Destination
 			for _, key := range v.Services {
-				mode, at := modes[d.Forwarding], key.Addr
+				mode := modes[d.Forwarding]
+				at := key.Addr
 				if mode == "" || key.Protocol != lvs.TCP {
 					continue
 				}

@@ -22,10 +22,13 @@ func (a *agent) noteLeaving() []status.Event {
 	switch wants := a.report.DrainID != "" && time.Since(a.LastSeen) < drainLasts; {
 	case wants && a.leaving.IsZero():
 		a.leaving = a.LastSeen
-		e.State, e.Message = "LEAVING", fmt.Sprintf("The agent at %s asks to drain its server", a.address)
+		e.State = "LEAVING"
+		e.Message = fmt.Sprintf("The agent at %s asks to drain its server", a.address)
 	case !wants && !a.leaving.IsZero():
-		a.leaving, a.progress = time.Time{}, nil
-		e.State, e.Message = "SERVING", fmt.Sprintf("The drain of %s has ended", a.address)
+		a.leaving = time.Time{}
+		a.progress = nil
+		e.State = "SERVING"
+		e.Message = fmt.Sprintf("The drain of %s has ended", a.address)
 	default:
 		return nil
 	}

@@ -12,17 +12,20 @@ import (
 )
 
 func TestDrainCountsCopies(t *testing.T) {
-	a, servers := agentAt(11), map[lvs.ServiceKey][]lvs.Destination{}
+	a := agentAt(11)
+	servers := map[lvs.ServiceKey][]lvs.Destination{}
 	add := func(service string, d lvs.Destination) {
 		key := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort(service)}
 		d.Addr = netip.AddrPortFrom(a.address, 80)
-		a.services, servers[key] = append(a.services, key), []lvs.Destination{d}
+		a.services = append(a.services, key)
+		servers[key] = []lvs.Destination{d}
 	}
 	add("192.0.2.100:80", lvs.Destination{ActiveConns: 2})
 	add("192.0.2.101:80", lvs.Destination{ActiveConns: 5})
 	add("192.0.2.101:443", lvs.Destination{Weight: 1}) // after a takeover it would get connections
 	add("192.0.2.100:443", lvs.Destination{ActiveConns: 1})
-	own, standby := netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("192.0.2.101")
+	own := netip.MustParseAddr("192.0.2.100")
+	standby := netip.MustParseAddr("192.0.2.101")
 	want := &wire.DrainProgress{Connections: 8, Forwards: []netip.Addr{own}, Copies: map[netip.Addr]int{standby: 5}, Kept: []string{a.services[2].Text()}}
 	if diff := cmp.Diff(want, a.progressIn(servers, []netip.Addr{standby}), cmpopts.EquateComparable(own)); diff != "" {
 		t.Errorf("progress (-want +got):\n%s", diff)

@@ -51,7 +51,8 @@ func (f *finder) find(to netip.AddrPort, clients []netip.AddrPort) map[netip.Add
 	if first {
 		f.run(s)
 	}
-	if <-s.done; !s.whole {
+	<-s.done
+	if !s.whole {
 		return nil
 	}
 	servers := map[netip.AddrPort]netip.Addr{}
@@ -71,7 +72,8 @@ func (f *finder) run(s *search) {
 	f.mu.Lock()
 	f.next = nil
 	f.mu.Unlock()
-	read, began := 0, time.Now()
+	read := 0
+	began := time.Now()
 	err := f.scan(func(c lvs.Connection) bool {
 		at := flow{c.Client, c.Virtual}
 		if _, wanted := s.servers[at]; wanted && c.Protocol == lvs.TCP && c.Destination.Port() != 0 {

@@ -77,7 +77,8 @@ func TestNames(t *testing.T) {
 
 func TestTimesAreByOurClock(t *testing.T) {
 	now := time.Now()
-	theirs, a := now.Add(8*time.Hour), agentAt(1)
+	theirs := now.Add(8 * time.Hour)
+	a := agentAt(1)
 	for _, at := range []time.Time{now, now.Add(time.Minute)} {
 		a.receive(at, wire.Report{Health: status.Health{Faults: []status.Fault{{Code: status.MemoryLow, Since: theirs}}}}, nil)
 	}

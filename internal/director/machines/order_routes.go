@@ -71,7 +71,8 @@ func (p *Part) listOrders(context.Context, control.None) ([]OrdersView, error) {
 // orderRoutes returns the API routes for orders, which are operations that an agent runs on request. Each kind of order
 // has its own routes, so that control.Gate checks its role and a token can be limited to one kind.
 func (p *Part) orderRoutes() []control.Route {
-	switching, restoring := wire.KindSwitchover.Role(), wire.KindRestoreOver.Role()
+	switching := wire.KindSwitchover.Role()
+	restoring := wire.KindRestoreOver.Role()
 	return []control.Route{
 		control.Typed(control.Op{
 			Pattern: "GET /v1/orders", Name: "listOrders", Role: control.Reader,

@@ -100,9 +100,13 @@ func (a *agent) endedOrders(before *wire.Offer) (events []status.Event) {
 		if known || r.State == wire.Running || r.Validate() != nil {
 			continue
 		}
-		state, verb, level := "DONE", "has finished an order", slog.LevelInfo
+		state := "DONE"
+		verb := "has finished an order"
+		level := slog.LevelInfo
 		if r.State != wire.Done {
-			state, verb, level = "FAILED", "could not finish an order", slog.LevelWarn
+			state = "FAILED"
+			verb = "could not finish an order"
+			level = slog.LevelWarn
 		}
 		events = append(events, status.Event{
 			Kind: kindOrder, State: state, Level: level, Reason: control.OneLine(r.Error),

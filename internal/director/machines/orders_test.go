@@ -23,7 +23,8 @@ func TestWhoGetsNoOrders(t *testing.T) {
 }
 
 func TestEndOfAnOrderIsReportedOnce(t *testing.T) {
-	a, known := agentAt(1), wire.Order{Switchover: &wire.Switchover{To: "db2"}}
+	a := agentAt(1)
+	known := wire.Order{Switchover: &wire.Switchover{To: "db2"}}
 	for _, step := range []struct {
 		record wire.Record
 		want   string

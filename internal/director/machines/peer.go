@@ -34,7 +34,8 @@ func (p *Part) askPeer(ctx context.Context, plan plan, d *peer) {
 	client := trust.NewClient(plan.key, trust.Director, netip.AddrPortFrom(d.address, plan.DirectorPort), largestSnapshot)
 	defer client.Close()
 	for pause := time.Duration(0); sleep.For(ctx, pause) == nil; {
-		asked, answer := time.Now(), &news{}
+		asked := time.Now()
+		answer := &news{}
 		err := client.Ask(ctx, snapshotPath, d.mark, answer)
 		if ctx.Err() != nil {
 			return
@@ -87,10 +88,12 @@ func (d *peer) summary(ownName string) status.Peer {
 		out.Name = s.Router
 	}
 	skew := d.LastSeen.Sub(s.At).Round(time.Second)
-	if out.Configured = s.Started.Add(skew); s.Reload.At.After(s.Started) {
+	out.Configured = s.Started.Add(skew)
+	if s.Reload.At.After(s.Started) {
 		out.Configured = s.Reload.At.Add(skew)
 	}
-	out.BGP, out.Clients = s.BGP.Summary(), s.Verdict.Clients
+	out.BGP = s.BGP.Summary()
+	out.Clients = s.Verdict.Clients
 	for i := range s.VRRP {
 		r := &s.VRRP[i]
 		out.VRRP = append(out.VRRP, status.PeerRouter{Name: r.Name, State: r.State, Since: r.Since.Add(skew), Addresses: r.Addresses})

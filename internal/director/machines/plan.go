@@ -90,7 +90,8 @@ func (p plan) addServer(server *lvs.Destination, services []lvs.ServiceKey, quic
 		if !slices.Contains(d.services, key) {
 			d.services = append(d.services, key)
 		}
-		if vip := key.Addr.Addr(); server.Forwarding == lvs.DirectRoute && key.Mark == 0 && !slices.Contains(d.vips, vip) {
+		vip := key.Addr.Addr()
+		if server.Forwarding == lvs.DirectRoute && key.Mark == 0 && !slices.Contains(d.vips, vip) {
 			d.vips = append(d.vips, vip)
 		}
 		switch port := key.Addr.Port(); {

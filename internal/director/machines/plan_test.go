@@ -11,7 +11,8 @@ import (
 
 // TestQuietDuties: a port must be quiet only if quick_probe needs it, because the server's reset bypasses the director.
 func TestQuietDuties(t *testing.T) {
-	p, server := plan{servers: map[netip.Addr]duties{}}, netip.MustParseAddrPort("192.0.2.11:80")
+	p := plan{servers: map[netip.Addr]duties{}}
+	server := netip.MustParseAddrPort("192.0.2.11:80")
 	for _, row := range []struct {
 		port       uint16
 		forwarding lvs.Forwarding

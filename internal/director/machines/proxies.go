@@ -10,7 +10,8 @@ func boundProxies(proxies []status.ProxySummary) []status.ProxySummary {
 	proxies = proxies[:min(len(proxies), status.MaxProxies)]
 	for i := range proxies {
 		p := &proxies[i]
-		p.Name, p.Sites = problem.OneLine(p.Name), p.Sites[:min(len(p.Sites), status.MaxProxySites)]
+		p.Name = problem.OneLine(p.Name)
+		p.Sites = p.Sites[:min(len(p.Sites), status.MaxProxySites)]
 		for j := range p.Sites {
 			p.Sites[j].Name = problem.OneLine(p.Sites[j].Name)
 		}

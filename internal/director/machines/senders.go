@@ -101,7 +101,8 @@ func (c *checkPlan) choose(candidates []candidate) (list []clientcheck.Sender) {
 		if m.director {
 			directors = append(directors, m.Addresses...)
 		}
-		named[m.Name], list = true, append(list, m.Sender)
+		named[m.Name] = true
+		list = append(list, m.Sender)
 	}
 	return list
 }
@@ -144,7 +145,8 @@ func sendBy(ask askFunc) sendFunc {
 		case !slices.Contains(checker.Stages, r.Stage):
 			return request.NotSent("its version of Drover reports an unknown result")
 		}
-		r.Reason, r.Router = problem.OneLine(r.Reason), r.Router.WithZone("")
+		r.Reason = problem.OneLine(r.Reason)
+		r.Router = r.Router.WithZone("")
 		return r
 	}
 }

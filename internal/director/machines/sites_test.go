@@ -42,16 +42,19 @@ func TestChecksShareOneViewForEachTick(t *testing.T) {
 		for range 20 {
 			group.Go(func() { p.runClientCheck(ctx, clientChecksOf(c, nil)[0], all) })
 		}
-		if group.Wait(); reads.Load() != 4 {
+		group.Wait()
+		if reads.Load() != 4 {
 			t.Errorf("two ticks took %d snapshots and listings, want 4", reads.Load())
 		}
 	})
 }
 
 func TestChecksShareTheirLines(t *testing.T) {
-	s, at := new(Part).newSites(), netip.MustParseAddrPort("192.0.2.11:1")
+	s := new(Part).newSites()
+	at := netip.MustParseAddrPort("192.0.2.11:1")
 	defer s.close()
-	if first := s.lineTo(trust.KeyFile{}, trust.Agent, at); s.lineTo(trust.KeyFile{}, trust.Agent, at) != first || first.client.Timeout < 2*time.Minute {
+	first := s.lineTo(trust.KeyFile{}, trust.Agent, at)
+	if s.lineTo(trust.KeyFile{}, trust.Agent, at) != first || first.client.Timeout < 2*time.Minute {
 		t.Errorf("got a second line, or one that waits only %v", first.client.Timeout)
 	}
 }
@@ -69,17 +72,20 @@ func TestRequestsQueue(t *testing.T) {
 		}
 		synctest.Wait()
 		ended, end := context.WithCancel(t.Context())
-		if end(); send(ended, request.Request{}).Reason != "it ran out of time" || begun.Load() != requestsAtOnce {
+		end()
+		if send(ended, request.Request{}).Reason != "it ran out of time" || begun.Load() != requestsAtOnce {
 			t.Errorf("%d requests have begun at once", begun.Load())
 		}
-		if must.NoError(t, sleep.For(t.Context(), time.Minute)); begun.Load() != requestsAtOnce+1 {
+		must.NoError(t, sleep.For(t.Context(), time.Minute))
+		if begun.Load() != requestsAtOnce+1 {
 			t.Errorf("%d requests have begun in all", begun.Load())
 		}
 	})
 }
 
 func TestFinder(t *testing.T) {
-	vip, server := netip.MustParseAddrPort("192.0.2.100:80"), netip.MustParseAddrPort("192.0.2.11:80")
+	vip := netip.MustParseAddrPort("192.0.2.100:80")
+	server := netip.MustParseAddrPort("192.0.2.11:80")
 	client := func(port uint16) netip.AddrPort { return netip.AddrPortFrom(netip.MustParseAddr("192.0.2.2"), port) }
 	table := []lvs.Connection{
 		{Protocol: lvs.TCP, Client: client(1), Virtual: vip, Destination: server},
@@ -88,7 +94,9 @@ func TestFinder(t *testing.T) {
 		{Protocol: lvs.TCP, Client: client(2), Virtual: vip, Destination: netip.AddrPortFrom(server.Addr(), 0)},
 	}
 	synctest.Test(t, func(t *testing.T) {
-		scans, more, failure := 0, 0, error(nil)
+		scans := 0
+		more := 0
+		failure := error(nil)
 		f := finder{scan: func(yield func(lvs.Connection) bool) error {
 			scans++
 			for i := 0; i < len(table)+more && yield(table[i%len(table)]); {
@@ -105,20 +113,25 @@ func TestFinder(t *testing.T) {
 				}
 			})
 		}
-		if group.Wait(); scans != 2 {
+		group.Wait()
+		if scans != 2 {
 			t.Errorf("%d scans, want 2", scans)
 		}
-		if more = MostScanned; f.find(vip, nil) != nil {
+		more = MostScanned
+		if f.find(vip, nil) != nil {
 			t.Error("a part of the table must not count as all of it")
 		}
-		if more, failure = 0, errors.New("closed"); f.find(vip, nil) != nil {
+		more = 0
+		failure = errors.New("closed")
+		if f.find(vip, nil) != nil {
 			t.Error("an error must not count as an empty table")
 		}
 	})
 }
 
 func TestModeOf(t *testing.T) {
-	dr, tun := lvs.Destination{Forwarding: lvs.DirectRoute}, lvs.Destination{Forwarding: lvs.Tunnel}
+	dr := lvs.Destination{Forwarding: lvs.DirectRoute}
+	tun := lvs.Destination{Forwarding: lvs.Tunnel}
 	for _, row := range []struct {
 		servers []lvs.Destination
 		want    string
@@ -157,7 +170,8 @@ func TestSendByHand(t *testing.T) {
 
 func TestSidesOfAgentsThatAnswer(t *testing.T) {
 	p := &Part{plan: plan{key: trust.KeyFile{}}, agents: []*agent{agentAt(11), agentAt(12)}}
-	p.agents[0].State, p.agents[0].report.Name = status.Answers, "rs1"
+	p.agents[0].State = status.Answers
+	p.agents[0].report.Name = "rs1"
 	ended, end := context.WithCancel(t.Context())
 	end() // so nothing is sent
 	sides := p.Sides(ended, checkedConfig(t, "http://a/"))
@@ -172,9 +186,11 @@ func TestSidesOfAgentsThatAnswer(t *testing.T) {
 func TestFinderRests(t *testing.T) {
 	for scan, want := range map[time.Duration]time.Duration{0: leastRest, 5 * time.Millisecond: 100 * time.Millisecond, time.Second: longestRest} {
 		synctest.Test(t, func(t *testing.T) {
-			f, began := finder{scan: func(func(lvs.Connection) bool) error { return sleep.For(t.Context(), scan) }}, time.Now()
+			f := finder{scan: func(func(lvs.Connection) bool) error { return sleep.For(t.Context(), scan) }}
+			began := time.Now()
 			f.find(netip.AddrPort{}, nil)
-			if f.find(netip.AddrPort{}, nil); time.Since(began) != 2*scan+want {
+			f.find(netip.AddrPort{}, nil)
+			if time.Since(began) != 2*scan+want {
 				t.Errorf("two scans of %v took %v", scan, time.Since(began))
 			}
 		})

@@ -9,10 +9,13 @@ import (
 
 // Status returns a status.Section that adds the machines and peer directors to the snapshot.
 func (p *Part) Status() any {
-	machines, peers := p.Summaries(), p.otherDirectors()
-	own, checks := p.ownUsage(), p.clientCheckStatus()
+	machines := p.Summaries()
+	peers := p.otherDirectors()
+	own := p.ownUsage()
+	checks := p.clientCheckStatus()
 	return status.Section(func(s *status.Snapshot) {
-		s.Usage, s.ClientChecks = own, checks
+		s.Usage = own
+		s.ClientChecks = checks
 		s.Machines = machines
 		for i := range peers {
 			peer := peers[i].summary(s.Router)
@@ -65,17 +68,20 @@ type machine struct {
 func (p *Part) machines() (list []*machine) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	byID, named := map[string]*machine{}, map[string]int{}
+	byID := map[string]*machine{}
+	named := map[string]int{}
 	for _, a := range p.agents {
 		if m := byID[a.report.ID]; m != nil && a.report.ID != "" {
-			if m.Addresses = append(m.Addresses, a.address); m.State != status.Answers && a.State == status.Answers {
+			m.Addresses = append(m.Addresses, a.address)
+			if m.State != status.Answers && a.State == status.Answers {
 				m.fill(a)
 			}
 			continue
 		}
 		m := &machine{Machine: status.Machine{Name: a.report.Name, Addresses: []netip.Addr{a.address}}}
 		m.fill(a)
-		byID[a.report.ID], list = m, append(list, m)
+		byID[a.report.ID] = m
+		list = append(list, m)
 		named[m.Name]++
 	}
 	for _, m := range list {
@@ -87,6 +93,11 @@ func (p *Part) machines() (list []*machine) {
 }
 
 func (m *machine) fill(a *agent) {
-	m.Contact, m.Health, m.LeavingSince, m.report = a.Contact, a.report.Health, a.leaving, a.report
-	m.answersAt, m.unused, m.KeepsRoles = a.address, a.unused, a.report.KeepsRoles
+	m.Contact = a.Contact
+	m.Health = a.report.Health
+	m.LeavingSince = a.leaving
+	m.report = a.report
+	m.answersAt = a.address
+	m.unused = a.unused
+	m.KeepsRoles = a.report.KeepsRoles
 }

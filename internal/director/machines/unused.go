@@ -30,7 +30,8 @@ func (w *writers) unused(database *wire.DatabaseStatus) (list wire.Unused) {
 			if s := w.entry(pool, m.Address); s != nil {
 				reason, advice = w.obstacle(pool, s, m.Role == wire.RoleReplica)
 			} else if byOwnAddress || w.machineOf(m.Address) != nil { // otherwise it may be there, at an address that we can't match
-				reason, advice = fmt.Sprintf("it is not a real server of %s", poolName(pool)), "add it there"
+				reason = fmt.Sprintf("it is not a real server of %s", poolName(pool))
+				advice = "add it there"
 			}
 			if reason != "" && list.Check(m.Name) == nil {
 				list = append(list, wire.UnusedServer{Server: m.Name, Director: w.director, Reason: reason, Advice: advice})

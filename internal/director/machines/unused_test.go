@@ -25,7 +25,9 @@ func newDatabaseSite() databaseSite {
 	s := databaseSite{&Part{plan: plan{writers: []string{"writer"}}}, &snapshot.VirtualServers[0], &wire.DatabaseStatus{Primary: "db1"}}
 	s.host.Snapshot = func(context.Context) (*status.Snapshot, error) { return snapshot, nil }
 	for i, role := range []wire.DatabaseRole{"primary", wire.RoleReplica} {
-		a, name, up := agentAt(i+1), fmt.Sprint("db", i+1), role == "primary"
+		a := agentAt(i + 1)
+		name := fmt.Sprint("db", i+1)
+		up := role == "primary"
 		a.receive(time.Now(), wire.Report{Name: name, Database: s.database, Orders: &wire.Offer{Member: a.address}}, nil)
 		s.agents = append(s.agents, a)
 		s.database.Servers = append(s.database.Servers, wire.DatabaseServer{Member: wire.Member{Name: name, Address: a.address}, Role: role})
@@ -40,7 +42,8 @@ func newDatabaseSite() databaseSite {
 func (s databaseSite) replicateApart() {
 	for i, a := range s.agents {
 		address := netip.AddrFrom4([4]byte{198, 51, 100, byte(i + 1)})
-		s.database.Servers[i].Address, a.report.Orders.Member = address, address
+		s.database.Servers[i].Address = address
+		a.report.Orders.Member = address
 	}
 }
 
@@ -59,11 +62,15 @@ func TestUnusedServers(t *testing.T) {
 		{"weight 0 in the file", func(s databaseSite) { s.pool.Servers[1].Configured = 0 }, "it has weight 0 in 192.0.2.101:3306"},
 		{"weight 0 by hand", func(s databaseSite) { s.pool.Servers[1].Override = &status.Override{Weight: new(int32(0))} }, "it has weight 0 in 192.0.2.101:3306"},
 		{"a weight by hand", func(s databaseSite) {
-			s.pool.Servers[1].Configured, s.pool.Servers[1].Override = 0, &status.Override{Weight: new(int32(1))}
+			s.pool.Servers[1].Configured = 0
+			s.pool.Servers[1].Override = &status.Override{Weight: new(int32(1))}
 		}, ""},
 		{"not in the pool", func(s databaseSite) { s.pool.Servers = s.pool.Servers[:1] }, "it is not a real server of 192.0.2.101:3306"},
 		{"out of the director's reach", func(s databaseSite) { s.pool.Servers[1].Standby = false }, "it fails a check of 192.0.2.101:3306"},
-		{"not checked on a backup director", func(s databaseSite) { s.pool.Servers[1].Standby, s.pool.Suspended = false, true }, ""},
+		{"not checked on a backup director", func(s databaseSite) {
+			s.pool.Servers[1].Standby = false
+			s.pool.Suspended = true
+		}, ""},
 		{"disabled for readers only", func(s databaseSite) { s.disable(); s.pool.Name = "reader" }, ""},
 		{"the pool of another database", func(s databaseSite) {
 			s.pool.Servers = []status.ServerStatus{{Address: netip.MustParseAddrPort("192.0.2.9:3306")}}

@@ -49,7 +49,8 @@ type writers struct {
 // readWriters returns a snapshot of the writer pools that is at most maxAge old.
 func (p *Part) readWriters(ctx context.Context, maxAge time.Duration) (*writers, error) {
 	p.mu.Lock()
-	names, w := p.plan.writers, p.writers
+	names := p.plan.writers
+	w := p.writers
 	p.mu.Unlock()
 	if len(names) == 0 {
 		return &writers{}, nil

@@ -28,7 +28,8 @@ func TestRouteAndMetrics(t *testing.T) {
 		}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			p, registry := New(), prometheus.NewPedanticRegistry()
+			p := New()
+			registry := prometheus.NewPedanticRegistry()
 			p.newest.Store(row.cluster)
 			registry.MustRegister(p)
 			families, err := registry.Gather()
@@ -41,7 +42,8 @@ func TestRouteAndMetrics(t *testing.T) {
 			}
 			w := httptest.NewRecorder()
 			var served status.Cluster
-			if err = p.Routes()[0].Handle(w, httptest.NewRequest("GET", "/v1/cluster", nil)); err == nil {
+			err = p.Routes()[0].Handle(w, httptest.NewRequest("GET", "/v1/cluster", nil))
+			if err == nil {
 				err = json.Unmarshal(w.Body.Bytes(), &served)
 			}
 			if err != nil || served.Joined != (row.cluster != nil) || served.Members == nil {

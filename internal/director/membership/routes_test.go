@@ -12,7 +12,8 @@ import (
 
 func TestRoutesSayWhyTheyRefuse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, p := clustertest.New(t), New()
+		c := clustertest.New(t)
+		p := New()
 		want := func(status int) {
 			t.Helper()
 			_, listErr := p.listLocks(t.Context(), control.None{})
@@ -32,7 +33,8 @@ func TestRoutesSayWhyTheyRefuse(t *testing.T) {
 
 		c.Cut(s, false)
 		for _, paused := range []bool{true, true, false} {
-			if _, err := p.setPaused(paused, "changed")(t.Context(), control.None{}); err != nil || s.Roster().Paused != paused {
+			_, err := p.setPaused(paused, "changed")(t.Context(), control.None{})
+			if err != nil || s.Roster().Paused != paused {
 				t.Errorf("setPaused(%v): error %v, paused %v", paused, err, s.Roster().Paused)
 			}
 		}

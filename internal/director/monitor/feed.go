@@ -61,7 +61,8 @@ func (f *feed) watched() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.readers == 0 {
-		f.newest, f.view = nil, nil
+		f.newest = nil
+		f.view = nil
 	}
 	return f.readers > 0
 }
@@ -91,7 +92,8 @@ func (f *feed) publish(view *View, recent, news []status.Event) {
 func (f *feed) next(ctx context.Context, seq uint64) (*encoded, uint64) {
 	for {
 		f.mu.Lock()
-		newest, grown := f.newest, f.grown
+		newest := f.newest
+		grown := f.grown
 		f.mu.Unlock()
 		switch {
 		case newest == nil || newest.seq == seq:

@@ -51,7 +51,8 @@ func (h *history) record(now time.Time, view *View, loads []status.Load) {
 	if h.began.IsZero() {
 		h.began = now
 	}
-	n, elapsed := h.stepAt(now), now.Sub(h.at)
+	n := h.stepAt(now)
+	elapsed := now.Sub(h.at)
 	maps.DeleteFunc(h.rings, func(_ Subject, r *ring) bool { return n-r.seen >= steps || h.full && r.seen < h.last })
 	h.full = false
 
@@ -77,7 +78,8 @@ func (h *history) record(now time.Time, view *View, loads []status.Load) {
 			h.count(Subject{Service: name, Server: server}, t, n, elapsed)
 		}
 	}
-	h.at, h.last = now, n
+	h.at = now
+	h.last = n
 }
 
 // count stores the traffic of a service or real server in the history's 10 s step number n, and returns the stored figures.

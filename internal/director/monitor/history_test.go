@@ -25,7 +25,8 @@ func TestLastHour(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, one := range hour.Series {
-				if now := time.Now().Unix(); len(one.Times) != 360 || one.Times[0] != now-3590 || one.Times[359] != now {
+				now := time.Now().Unix()
+				if len(one.Times) != 360 || one.Times[0] != now-3590 || one.Times[359] != now {
 					t.Errorf("%v at %d has the times %v", one.Subject, now, one.Times)
 				}
 				v := one.Values
@@ -104,7 +105,8 @@ func TestHistoryMemory(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return int64(m.HeapAlloc)
 	}
-	h, before := newHistory(), heap()
+	h := newHistory()
+	before := heap()
 	for n, row := range []struct{ services, mostMiB int64 }{{1000, 45}, {2000, 68}, {3000, 68}} {
 		view := &View{Services: map[string]*ServiceTraffic{}}
 		for i := range row.services {

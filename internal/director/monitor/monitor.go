@@ -87,7 +87,8 @@ func (m *Monitor) Run(ctx context.Context) error {
 
 func (m *Monitor) collect(ctx context.Context) error {
 	now := time.Now()
-	due, watched := m.history.due(now), m.feed.watched()
+	due := m.history.due(now)
+	watched := m.feed.watched()
 	if !due && !watched {
 		return nil
 	}

@@ -27,7 +27,8 @@ func (v *View) includeService(service *ServiceTraffic, flow status.Flow) {
 			continue
 		}
 		server.addRates(f)
-		active, inactive := f.Active-min(f.Active, server.Active), f.Inactive-min(f.Inactive, server.Inactive)
+		active := f.Active - min(f.Active, server.Active)
+		inactive := f.Inactive - min(f.Inactive, server.Inactive)
 		for _, t := range []*Traffic{server, &service.Traffic, &v.Total} {
 			t.Active += active
 			t.Inactive += inactive

@@ -106,7 +106,9 @@ func (h *history) restore(s storedHistory, now time.Time) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.began, h.at, h.last = now.Add(-age), now.Add(-gap), s.Last
+	h.began = now.Add(-age)
+	h.at = now.Add(-gap)
+	h.last = s.Last
 	for _, series := range s.Series[:min(len(s.Series), mostRings)] {
 		r := &ring{seen: min(max(series.Seen, 0), s.Last)}
 		for slots := series.Slots; len(slots) >= slotSize; slots = slots[slotSize:] {

@@ -51,7 +51,8 @@ func (l life) run(t *testing.T, folder string, start time.Time) (earlier []strin
 
 func TestPastOutlivesTheDirector(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		folder, start := filepath.Join(t.TempDir(), "past"), time.Now()
+		folder := filepath.Join(t.TempDir(), "past")
+		start := time.Now()
 		for _, row := range []struct {
 			name    string
 			pause   time.Duration

@@ -79,7 +79,8 @@ func fill(t *rapid.T, v reflect.Value) {
 	case reflect.Map:
 		v.Set(reflect.MakeMap(v.Type()))
 		for range 2 * (n - 1) {
-			key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
+			key := reflect.New(v.Type().Key()).Elem()
+			value := reflect.New(v.Type().Elem()).Elem()
 			fill(t, key)
 			fill(t, value)
 			v.SetMapIndex(key, value)

@@ -115,11 +115,14 @@ func (h *history) serversOf(services []Subject) (servers []Subject) {
 }
 
 func (h *history) unknown(s Subject) error {
-	field, name := "service", s.Service
+	field := "service"
+	name := s.Service
 	if s.Machine != "" {
-		field, name = "machine", s.Machine
+		field = "machine"
+		name = s.Machine
 	} else if h.rings[Subject{Service: s.Service}] != nil {
-		field, name = "server", s.Server
+		field = "server"
+		name = s.Server
 	}
 	if h.full {
 		return control.NotFound(field, "%s %q has no history: there is room for %d services, servers and machines, and it is used up", field, name, mostRings)
@@ -128,7 +131,8 @@ func (h *history) unknown(s Subject) error {
 }
 
 func (h *history) series(s Subject, length int) Series {
-	out, columns := Series{Subject: s, Times: []int64{}, Values: map[string][]float32{}}, trafficColumns
+	out := Series{Subject: s, Times: []int64{}, Values: map[string][]float32{}}
+	columns := trafficColumns
 	if s.Machine != "" {
 		columns = machineColumns
 	}

@@ -33,7 +33,8 @@ func shapeOf(t reflect.Type) *shape {
 	s := &shape{}
 	switch kind := t.Kind(); {
 	case t.Implements(reflect.TypeFor[encoding.TextMarshaler]()):
-		s.scalar, s.opaque = t.Comparable(), !t.Comparable()
+		s.scalar = t.Comparable()
+		s.opaque = !t.Comparable()
 	case t.Implements(reflect.TypeFor[json.Marshaler]()):
 		s.opaque = true
 	case kind == reflect.Struct:
@@ -52,7 +53,9 @@ func shapeOf(t reflect.Type) *shape {
 // fieldsOf lists the fields of a struct, with those of the structs that it embeds.
 func fieldsOf(t reflect.Type, outer []int) (fields []field) {
 	for f := range t.Fields() {
-		tag, index, inner := strings.Split(f.Tag.Get("json"), ","), slices.Concat(outer, f.Index), f.Type
+		tag := strings.Split(f.Tag.Get("json"), ",")
+		index := slices.Concat(outer, f.Index)
+		inner := f.Type
 		if inner.Kind() == reflect.Pointer {
 			inner = inner.Elem()
 		}

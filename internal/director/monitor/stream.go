@@ -54,7 +54,8 @@ func (m *Monitor) stream(w http.ResponseWriter, r *http.Request, q StreamQuery) 
 	var seq uint64
 	for sent := uint32(0); q.Limit == 0 || sent < q.Limit; sent++ {
 		var message *encoded
-		if message, seq = m.feed.next(r.Context(), seq); message == nil {
+		message, seq = m.feed.next(r.Context(), seq)
+		if message == nil {
 			break
 		}
 		text := message.plain

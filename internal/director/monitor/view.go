@@ -75,7 +75,8 @@ func viewOf(services []lvs.ServiceState, err error) *View {
 		service.addStats(&s.Stats)
 		v.Total.addStats(&s.Stats)
 		for j := range s.Destinations {
-			d, server := &s.Destinations[j], &Traffic{Weight: s.Destinations[j].Weight}
+			d := &s.Destinations[j]
+			server := &Traffic{Weight: s.Destinations[j].Weight}
 			server.addStats(&d.Stats)
 			for _, t := range []*Traffic{server, &service.Traffic, &v.Total} {
 				t.Active += uint64(d.ActiveConns)

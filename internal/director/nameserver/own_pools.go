@@ -28,7 +28,8 @@ func (r *run) readPools(ctx context.Context) {
 	pools := map[string]checker.State{}
 	for i := range s.VirtualServers {
 		if v := &s.VirtualServers[i]; wanted[v.Name] && !v.Suspended {
-			if pools[v.Name] = poolState(v); !pools[v.Name].HasRun { // after a reload, the last known state counts
+			pools[v.Name] = poolState(v)
+			if !pools[v.Name].HasRun { // after a reload, the last known state counts
 				pools[v.Name] = r.pools[v.Name]
 			}
 		}

@@ -20,7 +20,8 @@ func TestConnectionLimits(t *testing.T) {
 		}
 		return conns
 	}
-	resolver, flood := add(0, 1)[0], add(1, 1000)
+	resolver := add(0, 1)[0]
+	flood := add(1, 1000)
 	if resolver.closed || !flood[999-maxPerNetwork].closed || flood[1000-maxPerNetwork].closed {
 		t.Error("a flood from one network must displace its own oldest connections, and only those")
 	}
@@ -47,7 +48,8 @@ func TestPoolState(t *testing.T) {
 		{"all are drained", true, []status.ServerStatus{server(0, true)}, false, true},
 		{"no quorum", false, []status.ServerStatus{server(1, true)}, false, true},
 	} {
-		if got := poolState(&status.VirtualStatus{Quorum: row.quorum, Servers: row.servers}); got.Up != row.up || got.HasRun != row.hasRun {
+		got := poolState(&status.VirtualStatus{Quorum: row.quorum, Servers: row.servers})
+		if got.Up != row.up || got.HasRun != row.hasRun {
 			t.Errorf("%s: got %+v", row.name, got)
 		}
 	}

@@ -37,7 +37,12 @@ func (r *run) close() {
 	if r.checks != nil {
 		r.checks.Close()
 	}
-	r.server, r.checks, r.config, r.serving, r.waiting, r.pools = nil, nil, nil, nil, nil, nil
+	r.server = nil
+	r.checks = nil
+	r.config = nil
+	r.serving = nil
+	r.waiting = nil
+	r.pools = nil
 	r.part.status.Store(nil)
 }
 
@@ -55,7 +60,8 @@ func (r *run) update(ctx context.Context, c *config.Config, now time.Time) error
 		if old := r.serving; old != nil {
 			next.sites = old.sites
 		}
-		r.serving, r.waiting = next, nil
+		r.serving = next
+		r.waiting = nil
 		r.setChecks()
 	}
 	return r.publish(ctx, now)

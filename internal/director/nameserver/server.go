@@ -82,7 +82,8 @@ func (s *server) listen(ctx context.Context, addresses []netip.AddrPort, now tim
 				l = status.ZoneListener{Address: at, State: status.ListenerOpen, Since: now}
 			}
 		}
-		s.listeners[at], states = l, append(states, l)
+		s.listeners[at] = l
+		states = append(states, l)
 	}
 	return states
 }

@@ -33,12 +33,15 @@ func (r *run) siteStatus(e *edition, site *zoneconf.Site) status.ZoneSite {
 		s.Checks = append(s.Checks, status.NewCheckStatus(c, state, 1))
 		switch {
 		case !state.HasRun || isUnknown(s):
-			s.State, s.Reason = status.SiteUnknown, ""
+			s.State = status.SiteUnknown
+			s.Reason = ""
 		case state.Up:
 		case c.Kind == checker.KindFile: // the last one, so it wins
-			s.State, s.Reason = status.SiteDisabled, state.Last.Reason
+			s.State = status.SiteDisabled
+			s.Reason = state.Last.Reason
 		case s.State == status.SiteUp:
-			s.State, s.Reason = status.SiteDown, subject+": "+state.Last.Reason
+			s.State = status.SiteDown
+			s.Reason = subject + ": " + state.Last.Reason
 		}
 	}
 	return s
@@ -71,11 +74,13 @@ func healthOf(sites []status.ZoneSite) (h answer.Health) {
 // changes returns an event for each site whose state has changed, and sets Since in all. A new site counts as having been up.
 func changes(was, is []status.ZoneSite, now time.Time) (events []status.Event) {
 	for i := range is {
-		s, before := &is[i], status.ZoneSite{State: status.SiteUp}
+		s := &is[i]
+		before := status.ZoneSite{State: status.SiteUp}
 		if at := slices.IndexFunc(was, func(o status.ZoneSite) bool { return o.Name == s.Name }); at >= 0 {
 			before = was[at]
 		}
-		if s.Since = before.Since; s.State == before.State {
+		s.Since = before.Since
+		if s.State == before.State {
 			continue
 		}
 		s.Since = now

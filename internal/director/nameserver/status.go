@@ -43,7 +43,8 @@ func (r *run) publish(ctx context.Context, now time.Time) (err error) {
 	defer cancel()
 	r.part.count(ctx)
 	s := waitingStatus(e.Zone, time.Time{})
-	if s.Sites = r.sitesOf(e); r.waiting != nil {
+	s.Sites = r.sitesOf(e)
+	if r.waiting != nil {
 		s.Waiting = r.waiting.since
 	}
 	health := healthOf(s.Sites)
@@ -53,7 +54,9 @@ func (r *run) publish(ctx context.Context, now time.Time) (err error) {
 	s.Listeners = r.server.listen(ctx, e.Listen, now)
 	for i := range s.Listeners {
 		if l := &s.Listeners[i]; l.State == status.ListenerOpen && isElsewhere(l.Address.Addr()) {
-			if l.State, l.Since = status.ListenerAbsent, (time.Time{}); r.config.MovesByVRRP(l.Address.Addr()) {
+			l.State = status.ListenerAbsent
+			l.Since = (time.Time{})
+			if r.config.MovesByVRRP(l.Address.Addr()) {
 				l.State = status.ListenerStandby
 			}
 		}
@@ -84,7 +87,8 @@ func nameStatus(z *zoneconf.Zone, n *zoneconf.ZoneName, h answer.Health) status.
 	s := status.ZoneName{Name: n.Name, Policy: n.Policy(), AllDown: allDown}
 	for _, share := range n.Sites {
 		name := z.Sites[share.Site].Name
-		if s.Sites = append(s.Sites, name); answers.Has(share.Site) {
+		s.Sites = append(s.Sites, name)
+		if answers.Has(share.Site) {
 			s.Answers = append(s.Answers, name)
 		}
 	}

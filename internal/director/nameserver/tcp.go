@@ -56,7 +56,8 @@ func (s *responder) serveConnection(conn net.Conn, from netip.Addr) {
 		if _, err := io.ReadFull(conn, query); err != nil {
 			return
 		}
-		if response = s.respond(response, query, from, byTCP); response == nil {
+		response = s.respond(response, query, from, byTCP)
+		if response == nil {
 			return
 		}
 		binary.BigEndian.PutUint16(length[:], uint16(len(response)))
@@ -81,10 +82,13 @@ type connection struct {
 func (c *connections) add(conn io.Closer, from netip.Addr) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	network, same, oldest := answer.Network(from), 0, 0
+	network := answer.Network(from)
+	same := 0
+	oldest := 0
 	for i, other := range slices.Backward(c.open) {
 		if other.network == network {
-			same, oldest = same+1, i
+			same = same + 1
+			oldest = i
 		}
 	}
 	if same < maxPerNetwork {

@@ -72,9 +72,11 @@ func (s *responder) setView(_ context.Context, u update, _ []*os.File) (none pri
 	if old := s.view.Load(); old != nil {
 		v = *old
 	}
-	if v.health = u.Health; u.Zone != nil {
+	v.health = u.Health
+	if u.Zone != nil {
 		if v.zone == nil || u.Zone.RateLimit != s.rateLimit {
-			v.limiter, s.rateLimit = answer.NewLimiter(u.Zone.RateLimit), u.Zone.RateLimit
+			v.limiter = answer.NewLimiter(u.Zone.RateLimit)
+			s.rateLimit = u.Zone.RateLimit
 		}
 		v.zone = answer.New(u.Zone)
 	}
@@ -88,7 +90,8 @@ func (s *responder) setSockets(_ context.Context, at netip.AddrPort, files []*os
 	for _, socket := range s.sockets[at] {
 		socket.Close()
 	}
-	if delete(s.sockets, at); len(files) == 0 {
+	delete(s.sockets, at)
+	if len(files) == 0 {
 		return none, nil
 	}
 	udp, err := net.FilePacketConn(files[0])
@@ -128,7 +131,8 @@ func (s *responder) respond(buffer, query []byte, from netip.Addr, by transport)
 
 // serveUDP answers on one goroutine, so a flood at one address takes at most one core from checks and VRRP.
 func (s *responder) serveUDP(socket *net.UDPConn) {
-	query, buffer := make([]byte, maxQuery), make([]byte, 0, maxQuery)
+	query := make([]byte, maxQuery)
+	buffer := make([]byte, 0, maxQuery)
 	for {
 		n, from, err := socket.ReadFromUDPAddrPort(query)
 		if errors.Is(err, net.ErrClosed) {

@@ -85,7 +85,8 @@ func TestWorkerFollowsDirector(t *testing.T) {
 }
 
 func TestDeadWorkerFailsOnlyThePart(t *testing.T) {
-	p, ended := New(daemon.DirectorHost{}), make(chan error, 1)
+	p := New(daemon.DirectorHost{})
+	ended := make(chan error, 1)
 	p.Set(twoSites("192.0.2.1"))
 	for range 2 {
 		go func() { ended <- p.Run(t.Context()) }()

@@ -99,7 +99,8 @@ func TestEndlessSMTPReply(t *testing.T) {
 
 func TestBrief(t *testing.T) {
 	t.Parallel()
-	if got := brief(errors.New("500\n" + strings.Repeat("y", 1<<20))).Error(); len(got) > 2100 || !strings.HasPrefix(got, "500 y") {
+	got := brief(errors.New("500\n" + strings.Repeat("y", 1<<20))).Error()
+	if len(got) > 2100 || !strings.HasPrefix(got, "500 y") {
 		t.Errorf("got %d bytes: %.20q", len(got), got)
 	}
 }

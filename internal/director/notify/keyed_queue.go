@@ -36,7 +36,8 @@ func (n *Notifier) enqueueKeyed(t *keyedQueue, object string, job func(context.C
 	if full && !t.dropped {
 		n.log.Error("events are dropped: the receiver is too slow", "receiver", t.name, "waiting", queueLength)
 	}
-	if t.dropped = full; full {
+	t.dropped = full
+	if full {
 		return
 	}
 	jobs, busy := t.waiting[object]

@@ -21,14 +21,16 @@ func asRoot(text string) *config.Script {
 
 func withScripts(startup, shutdown string) *config.Config {
 	c := &config.Config{}
-	c.Global.Process.Startup.Script, c.Global.Process.Shutdown.Script = asRoot(startup), asRoot(shutdown)
+	c.Global.Process.Startup.Script = asRoot(startup)
+	c.Global.Process.Shutdown.Script = asRoot(shutdown)
 	return c
 }
 
 // TestLifecycle: a reload runs no script but replaces the shutdown script, and a failure stops nothing.
 func TestLifecycle(t *testing.T) {
 	t.Parallel()
-	out, log := filepath.Join(t.TempDir(), "out"), &logText{}
+	out := filepath.Join(t.TempDir(), "out")
+	log := &logText{}
 	var asked time.Duration
 	l := &Lifecycle{Log: slog.New(slog.NewTextHandler(log, nil)), Extend: func(d time.Duration) { asked += d }}
 	l.Set(withScripts("echo start >>"+out+"; exit 3", "echo old >>"+out))
@@ -36,7 +38,8 @@ func TestLifecycle(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	must.NoError(t, l.Run(ctx))
-	if got := string(must.Get(os.ReadFile(out))); got != "start\nstop\n" || asked != 30*time.Second || !strings.Contains(log.text(), "exit status 3") {
+	got := string(must.Get(os.ReadFile(out)))
+	if got != "start\nstop\n" || asked != 30*time.Second || !strings.Contains(log.text(), "exit status 3") {
 		t.Errorf("ran %q, asked for %v, logged:\n%s", got, asked, log.text())
 	}
 }
@@ -44,7 +47,8 @@ func TestLifecycle(t *testing.T) {
 func TestFailedStartupShows(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{"true": "", "exit 3": "exit status 3; a reload clears this", "kill $$": "; a reload", "": "no such file"} {
-		l, c := &Lifecycle{Log: slog.New(slog.DiscardHandler), Extend: func(time.Duration) {}}, withScripts(script, "")
+		l := &Lifecycle{Log: slog.New(slog.DiscardHandler), Extend: func(time.Duration) {}}
+		c := withScripts(script, "")
 		if script == "" {
 			c.Global.Process.Startup.Script.Command = []string{"/no/such"}
 		}
@@ -56,7 +60,8 @@ func TestFailedStartupShows(t *testing.T) {
 		if (len(s.Parts) == 0) != (want == "") || want != "" && !strings.Contains(s.Parts[0].Error, want) {
 			t.Errorf("%q: %+v, want %q", script, s.Parts, want)
 		}
-		if l.Set(c); l.Status() != nil {
+		l.Set(c)
+		if l.Status() != nil {
 			t.Errorf("%q: a reload has not cleared the failure", script)
 		}
 	}
@@ -64,9 +69,11 @@ func TestFailedStartupShows(t *testing.T) {
 
 func TestStopEndsStartupScript(t *testing.T) {
 	t.Parallel()
-	abort, log := make(chan struct{}), &logText{}
+	abort := make(chan struct{})
+	log := &logText{}
 	l := &Lifecycle{Log: slog.New(slog.NewTextHandler(log, nil)), Abort: abort, Extend: func(time.Duration) { close(abort) }}
-	if l.Set(withScripts("exec sleep 9", "")); !strings.Contains(log.text(), "was stopped") {
+	l.Set(withScripts("exec sleep 9", ""))
+	if !strings.Contains(log.text(), "was stopped") {
 		t.Errorf("logged:\n%s", log.text())
 	}
 }
@@ -74,7 +81,8 @@ func TestStopEndsStartupScript(t *testing.T) {
 // TestRestate: an unchanged state goes to the FIFO, and only a real server's runs a script.
 func TestRestate(t *testing.T) {
 	t.Parallel()
-	out, path := filepath.Join(t.TempDir(), "out"), filepath.Join(t.TempDir(), "fifo")
+	out := filepath.Join(t.TempDir(), "out")
+	path := filepath.Join(t.TempDir(), "fifo")
 	n, _ := newNotifier(&config.Config{Global: config.Global{NotifyFIFO: &config.FIFO{Path: path}}})
 	reader := must.Get(os.Open(path))
 	defer reader.Close()

@@ -20,7 +20,8 @@ func (n *Notifier) sendMail(e status.Event) {
 // wantsMail applies smtp_alert and no_email_faults to an event.
 func wantsMail(c *config.Config, e *status.Event) bool {
 	muted := c.Global.NoEmailFaults && e.State == "FAULT"
-	switch from := e.Origin; e.Kind {
+	from := e.Origin
+	switch e.Kind {
 	case status.KindServer:
 		return from.Real != nil && from.Real.SMTPAlert
 	case status.KindVirtual:

@@ -51,7 +51,8 @@ func sender(g *config.Global) string {
 func fullHostName() string {
 	host, _ := os.Hostname()
 	hostsOnly := &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) { return nil, errors.ErrUnsupported }}
-	if full, err := hostsOnly.LookupCNAME(context.Background(), host); err == nil && strings.HasPrefix(full, host+".") {
+	full, err := hostsOnly.LookupCNAME(context.Background(), host)
+	if err == nil && strings.HasPrefix(full, host+".") {
 		return strings.TrimSuffix(full, ".")
 	}
 	return host
@@ -117,7 +118,8 @@ func fold(header string) string {
 			length = 0
 		}
 		out.WriteString(word)
-		if length += len(word); strings.HasSuffix(word, "\n") { // already folded here
+		length += len(word)
+		if strings.HasSuffix(word, "\n") { // already folded here
 			length = 0
 		}
 	}

@@ -99,11 +99,14 @@ func (r *relay) transfer(client *smtp.Client, g *config.Global, batch []*notice)
 		reply, answered := errors.AsType[*textproto.Error](err)
 		switch {
 		case err == nil:
-			accepted, served, outcomes[to] = accepted+1, append(served, to), nil
+			accepted = accepted + 1
+			served = append(served, to)
+			outcomes[to] = nil
 		case !answered:
 			return fmt.Errorf("RCPT TO %s: %w", to, err)
 		case reply.Code >= 500:
-			rejected, served = errors.Join(rejected, fmt.Errorf("%s: %w", to, err)), append(served, to)
+			rejected = errors.Join(rejected, fmt.Errorf("%s: %w", to, err))
+			served = append(served, to)
 			outcomes[to] = brief(err)
 		default:
 			deferred = errors.Join(deferred, fmt.Errorf("%s: %w", to, err))

@@ -34,9 +34,13 @@ var subjectLine = regexp.MustCompile(`\nSubject: \[lvs1\] (?:.* - )?(.*)\r`)
 // TestWhatIsMailed: each cause is mailed once, unless the configuration asks for silence.
 func TestWhatIsMailed(t *testing.T) {
 	t.Parallel()
-	rs, in, no := &config.RealServer{SMTPAlert: true}, &config.Instance{SMTPAlert: true}, false
+	rs := &config.RealServer{SMTPAlert: true}
+	in := &config.Instance{SMTPAlert: true}
+	no := false
 	down, up := event("DOWN", rs, nil), event("UP", rs, nil)
-	raised, cleared, lost := problem("RAISED", "server_down"), problem("CLEARED", "server_down"), problem("RAISED", "hook_lost")
+	raised := problem("RAISED", "server_down")
+	cleared := problem("CLEARED", "server_down")
+	lost := problem("RAISED", "hook_lost")
 	fault := status.Event{Kind: status.KindVRRP, State: "FAULT", Instance: "VI_1", Origin: status.Origin{Instance: in}}
 	theirs := problem("RAISED", "hook_lost")
 	theirs.Problem.Director = "lvs2"
@@ -91,14 +95,17 @@ func TestMailForms(t *testing.T) {
 	t.Parallel()
 	address, messages := mailServer(t, "")
 	c := mailConfig(address)
-	c.Global.RouterID, c.Global.EmailFrom = strings.Repeat("北京一号", 9), "调度器 <lvs@example.com>"
+	c.Global.RouterID = strings.Repeat("北京一号", 9)
+	c.Global.EmailFrom = "调度器 <lvs@example.com>"
 	c.Global.NotificationEmail = []string{"On call <ops@example.com>", "Li, Lei <li@example.com>", "b@example.com"}
 	n, _ := newNotifier(c)
 	n.mail.limiter.ReserveN(time.Now(), 10) // so that the mail waits for Close
 	for i := range 20 {
 		e := problem("RAISED", "disk_full")
 		if i == 7 {
-			e.Level, e.Message, e.Reason = slog.LevelError, "the worst", "磁盘已满"
+			e.Level = slog.LevelError
+			e.Message = "the worst"
+			e.Reason = "磁盘已满"
 		}
 		n.Emit(e)
 	}
@@ -121,7 +128,8 @@ func TestMailForms(t *testing.T) {
 	if diff := cmp.Diff([]*mail.Address{{Name: "On call", Address: "ops@example.com"}, {Name: "Li, Lei", Address: "li@example.com"}, {Address: "b@example.com"}}, to); diff != "" {
 		t.Errorf("To (-want +got):\n%s", diff)
 	}
-	if body, _ := io.ReadAll(quotedprintable.NewReader(m.Body)); strings.Count(string(body), "=> ") != 20 || !strings.Contains(string(body), "磁盘已满") {
+	body, _ := io.ReadAll(quotedprintable.NewReader(m.Body))
+	if strings.Count(string(body), "=> ") != 20 || !strings.Contains(string(body), "磁盘已满") {
 		t.Errorf("the body:\n%s", body)
 	}
 }
@@ -139,10 +147,12 @@ func TestOneBadRecipient(t *testing.T) {
 	if len(messages) != 2 || results(t, n) != "1 delivered, 1 lost" || !strings.Contains(log.text(), "gone@example.com: 550") {
 		t.Fatalf("%d mails, want 2; %s; the log:\n%s", len(messages), results(t, n), log.text())
 	}
-	if f := n.sendFailures.lasting(0); len(f) != 1 || !strings.HasPrefix(f[0].Reason, "mail to gone@example.com: 550") {
+	f := n.sendFailures.lasting(0)
+	if len(f) != 1 || !strings.HasPrefix(f[0].Reason, "mail to gone@example.com: 550") {
 		t.Errorf("the failures are %v", f)
 	}
-	if first, second := <-messages, <-messages; !strings.Contains(first, "TO:<root>") || strings.Count(second, "RCPT") != 1 || !strings.Contains(second, "TO:<greylisted@") {
+	first, second := <-messages, <-messages
+	if !strings.Contains(first, "TO:<root>") || strings.Count(second, "RCPT") != 1 || !strings.Contains(second, "TO:<greylisted@") {
 		t.Errorf("the mails:\n%s\n%s", first, second)
 	}
 }

@@ -84,7 +84,8 @@ func (n *Notifier) SetServers(c *config.Config) {
 
 func (n *Notifier) setMail() {
 	if g := &n.config.Global; g.SMTPHost != "" && len(g.NotificationEmail) > 0 {
-		if n.relay.settings.Store(g); n.mail == nil {
+		n.relay.settings.Store(g)
+		if n.mail == nil {
 			n.mail = n.openOutbox("mail", n.relay, mailLimiter(), true)
 		}
 	} else if n.mail != nil {
@@ -97,7 +98,8 @@ func (n *Notifier) setHooks() {
 	wanted := map[config.Webhook]bool{}
 	for _, hook := range n.config.Drover.Webhooks {
 		hook.At = syntax.Position{}
-		if wanted[hook] = true; n.hooks[hook] != nil {
+		wanted[hook] = true
+		if n.hooks[hook] != nil {
 			continue
 		}
 		limiter := rate.NewLimiter(rate.Inf, 0) // a generic hook states its limit with status 429

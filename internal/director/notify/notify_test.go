@@ -91,13 +91,15 @@ func TestScripts(t *testing.T) {
 func TestScriptSecurity(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
-	program, out := filepath.Join(folder, "program"), filepath.Join(folder, "out")
+	program := filepath.Join(folder, "program")
+	out := filepath.Join(folder, "out")
 	must.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\ntouch "+out+"\n"), 0o755))
 	must.NoError(t, os.Chmod(program, 0o777))
 	n, log := newNotifier(&config.Config{Global: config.Global{ScriptSecurity: true}})
 	n.Emit(event("UP", &config.RealServer{NotifyUp: &config.Script{Command: []string{program}, User: "root"}}, nil))
 	n.Close(time.Minute)
-	if _, err := os.Stat(out); err == nil || !strings.Contains(log.text(), "users other than root could change it") {
+	_, err := os.Stat(out)
+	if err == nil || !strings.Contains(log.text(), "users other than root could change it") {
 		t.Errorf("it was run (%v); the log:\n%s", err, log.text())
 	}
 }
@@ -113,7 +115,8 @@ func TestPipe(t *testing.T) {
 	quorum.Kind = status.KindVirtual
 	n.Set(c) // a reload leaves it open
 	n.Emit(quorum)
-	quorum.VirtualServer, quorum.Origin.Virtual = "[web]:tcp", &config.VirtualServer{Group: "web"}
+	quorum.VirtualServer = "[web]:tcp"
+	quorum.Origin.Virtual = &config.VirtualServer{Group: "web"}
 	n.Emit(quorum)
 	reader, err := os.Open(path)
 	must.NoError(t, err)
@@ -140,7 +143,8 @@ func TestPipe(t *testing.T) {
 func TestPipeScript(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
-	out, path := filepath.Join(folder, "out"), filepath.Join(folder, "fifo")
+	out := filepath.Join(folder, "out")
+	path := filepath.Join(folder, "fifo")
 	n, _ := newNotifier(&config.Config{Global: config.Global{NotifyFIFO: &config.FIFO{
 		Path: path, Script: &config.Script{Command: []string{"/bin/sh", "-c", `head -1 "$1" > ` + out + `; sleep 600`, "name"}},
 	}}})
@@ -281,7 +285,8 @@ func TestWebhooks(t *testing.T) {
 		body, _ := io.ReadAll(r.Body)
 		mu.Lock()
 		defer mu.Unlock()
-		if tries++; tries == 1 {
+		tries++
+		if tries == 1 {
 			w.WriteHeader(http.StatusBadGateway) // causes a retry
 			return
 		}

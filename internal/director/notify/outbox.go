@@ -81,7 +81,8 @@ func (o *outbox) add(e status.Event, router string) {
 	if full && !o.dropping {
 		o.log.Error("events are dropped: the receiver is too slow", "receiver", o.name, "waiting", outboxLength)
 	}
-	if o.dropping = full; full {
+	o.dropping = full
+	if full {
 		o.counters.lost.Inc()
 		return
 	}
@@ -110,8 +111,10 @@ func (o *outbox) run(ctx context.Context) {
 		}
 		var interrupt chan *notice
 		if _, ok := errors.AsType[refusal](err); ok { // the receiver works, so other events need not wait long
-			if interrupt = o.incoming; slices.ContainsFunc(o.pending, func(n *notice) bool { return !n.refused }) {
-				delay, interrupt = minRetryDelay, nil
+			interrupt = o.incoming
+			if slices.ContainsFunc(o.pending, func(n *notice) bool { return !n.refused }) {
+				delay = minRetryDelay
+				interrupt = nil
 			}
 		}
 		if len(o.pending) > 0 {

@@ -28,13 +28,15 @@ func (o *outbox) sendPending(ctx context.Context) (failure error) {
 			o.log.Warn("a notification was not delivered: retrying for 10 minutes", "receiver", o.name, "error", brief(err))
 		}
 		o.failures.record(o.name, brief(err))
-		o.failing, failure = true, err
+		o.failing = true
+		failure = err
 		_, refused := errors.AsType[refusal](err)
 		again := refused && o.pending[next].refused
 		for _, m := range o.pending[next : next+n] {
 			m.refused = m.refused || refused
 		}
-		if next += n; !again {
+		next += n
+		if !again {
 			if !refused {
 				next = len(o.pending) // the others would have failed too
 			}
@@ -50,7 +52,8 @@ func (o *outbox) sendPending(ctx context.Context) (failure error) {
 func (o *outbox) attempt(ctx context.Context, waiting []*notice) (n int, err error) {
 	defer func() {
 		if fault := recover(); fault != nil {
-			n, err = 1, refusal{fmt.Errorf("panic: %v", fault)}
+			n = 1
+			err = refusal{fmt.Errorf("panic: %v", fault)}
 		}
 	}()
 	return o.receiver.send(ctx, waiting, o.limiter.Tokens() < 1)

@@ -93,7 +93,8 @@ func TestRobotRateLimit(t *testing.T) {
 			}
 			return false
 		}
-		first, second := s.notifier(t, "wecom"), s.notifier(t, "wecom")
+		first := s.notifier(t, "wecom")
+		second := s.notifier(t, "wecom")
 		var want, got []string
 		for i := range 600 {
 			want = append(want, fmt.Sprintf("[lvs1] first director, alert %d", i))
@@ -167,7 +168,8 @@ func TestRetryPeriod(t *testing.T) {
 				}
 				time.Sleep(4 * time.Minute)
 				text := strings.Join(s.messages(), "\n")
-				if got := results(t, n); got != want || strings.Count(text, "late") != 1 || strings.Index(text, "early") > strings.Index(text, "late") {
+				got := results(t, n)
+				if got != want || strings.Count(text, "late") != 1 || strings.Index(text, "early") > strings.Index(text, "late") {
 					t.Errorf("%s for %v: %s, want %s; it took %q", c.name, outage, got, want, text)
 				}
 			})

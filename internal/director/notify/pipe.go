@@ -94,7 +94,8 @@ func sameCommand(a, b script.Command) bool {
 func (n *Notifier) openPipe(f *config.FIFO) (_ *pipe, err error) {
 	p := &pipe{command: n.readerOf(f)}
 	err = unix.Mkfifo(f.Path, 0o600)
-	if p.created = err == nil; err != nil && !errors.Is(err, fs.ErrExist) {
+	p.created = err == nil
+	if err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, err
 	}
 	// O_RDWR lets the open succeed without a reader, and lines stay buffered until one comes.

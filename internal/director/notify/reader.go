@@ -22,7 +22,8 @@ type reader struct {
 
 // startReader starts a FIFO's reader script, with the FIFO's path as its last argument.
 func (n *Notifier) startReader(p *pipe, f *config.FIFO) {
-	c, program := p.command, f.Script.Command[0]
+	c := p.command
+	program := f.Script.Command[0]
 	c.Args = append(slices.Clone(c.Args), f.Path)
 	cmd, err := script.Start(c)
 	if err != nil {

@@ -19,7 +19,8 @@ func TestPipeScriptUser(t *testing.T) {
 	for _, at := range []string{folder, filepath.Dir(folder)} {
 		must.NoError(t, os.Chmod(at, 0o777))
 	}
-	out, path := filepath.Join(folder, "out"), filepath.Join(folder, "fifo")
+	out := filepath.Join(folder, "out")
+	path := filepath.Join(folder, "fifo")
 	reader := &config.Script{Command: []string{"/bin/sh", "-c", `(id -un; head -1 "$1") > ` + out, "name"}}
 	c := &config.Config{Global: config.Global{LVSNotifyFIFO: &config.FIFO{Path: path}}}
 	first, _ := newNotifier(c)
@@ -54,7 +55,8 @@ func TestPipeScriptUser(t *testing.T) {
 func TestPipeScriptSecurity(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
-	program, out := filepath.Join(folder, "program"), filepath.Join(folder, "out")
+	program := filepath.Join(folder, "program")
+	out := filepath.Join(folder, "out")
 	must.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\ntouch "+out+"\n"), 0o755))
 	must.NoError(t, os.Chmod(program, 0o777))
 	n, log := newNotifier(&config.Config{Global: config.Global{ScriptSecurity: true, ScriptUser: "root", LVSNotifyFIFO: &config.FIFO{

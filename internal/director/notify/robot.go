@@ -43,7 +43,8 @@ func robotText(waiting []*notice, limit int) (text string, n int) {
 		backlog += len(m.Message) + len(m.Reason)
 	}
 	var lines []string
-	room, routine := limit-summaryRoom, 0
+	room := limit - summaryRoom
+	routine := 0
 	for ; n < len(waiting); n++ {
 		m := waiting[n]
 		if backlog > maxBacklog*limit && m.Level < slog.LevelWarn && m.Kind != status.KindProblem && m.Kind != status.KindVRRP {
@@ -57,7 +58,8 @@ func robotText(waiting []*notice, limit int) (text string, n int) {
 		if len(line) > room {
 			line = strings.ToValidUTF8(line[:room], "") + "..."
 		}
-		lines, room = append(lines, line), room-len(line)-1
+		lines = append(lines, line)
+		room = room - len(line) - 1
 	}
 	if routine > 0 {
 		lines = append(lines, fmt.Sprintf(`[%.100s] %d routine events, such as servers that came up, are only in "drover logs"`, waiting[0].router, routine))
@@ -83,7 +85,8 @@ func robotRequest(hook *config.Webhook, text string, now time.Time) (address str
 		message := map[string]any{"msg_type": "text", "content": map[string]string{"text": text}}
 		if hook.Secret != "" {
 			stamp := strconv.FormatInt(now.Unix(), 10)
-			message["timestamp"], message["sign"] = stamp, sign(stamp+"\n"+hook.Secret, "")
+			message["timestamp"] = stamp
+			message["sign"] = sign(stamp+"\n"+hook.Secret, "")
 		}
 		return hook.URL, message, nil
 	}
@@ -95,7 +98,8 @@ func robotRequest(hook *config.Webhook, text string, now time.Time) (address str
 	if err != nil {
 		return "", nil, err
 	}
-	stamp, query := strconv.FormatInt(now.UnixMilli(), 10), u.Query()
+	stamp := strconv.FormatInt(now.UnixMilli(), 10)
+	query := u.Query()
 	query.Set("timestamp", stamp)
 	query.Set("sign", sign(hook.Secret, stamp+"\n"+hook.Secret))
 	u.RawQuery = query.Encode()

@@ -27,7 +27,9 @@ func TestVirtualRouter(t *testing.T) {
 	fifo := func(name string) *config.FIFO { return &config.FIFO{Path: filepath.Join(folder, name)} }
 	address, messages := mailServer(t, "")
 	c := mailConfig(address)
-	c.Global.NotifyFIFO, c.Global.VRRPNotifyFIFO, c.Global.LVSNotifyFIFO = fifo("all"), fifo("vrrp"), fifo("lvs")
+	c.Global.NotifyFIFO = fifo("all")
+	c.Global.VRRPNotifyFIFO = fifo("vrrp")
+	c.Global.LVSNotifyFIFO = fifo("lvs")
 	n, _ := newNotifier(c)
 	in := &config.Instance{Name: "VI_1", Notify: config.Notify{Any: shell("any"), Master: shell("master"), Fault: shell("fault"), LowerPriority: shell("lower"), Deleted: shell("deleted")}, SMTPAlert: true}
 	group := &config.SyncGroup{Name: "VG", Notify: config.Notify{Any: shell("group")}}
@@ -77,7 +79,8 @@ func TestVirtualRouter(t *testing.T) {
 		t.Errorf("the mail says:\n%s", mail)
 	}
 	<-messages // the mail for DELETED
-	if mail := <-messages; !strings.Contains(mail, "VRRP Instance VI_1 - SPLIT_BRAIN\r\n") || !strings.Contains(mail, "two are MASTER <=\r\nlook\r\n") {
+	mail := <-messages
+	if !strings.Contains(mail, "VRRP Instance VI_1 - SPLIT_BRAIN\r\n") || !strings.Contains(mail, "two are MASTER <=\r\nlook\r\n") {
 		t.Errorf("the mail of an alarm says:\n%s", mail)
 	}
 }

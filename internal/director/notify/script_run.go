@@ -26,7 +26,8 @@ const (
 func command(s *config.Script, g *config.Global) script.Command {
 	c := script.Command{Args: s.Command, User: s.User, Group: s.Group, Secure: g.ScriptSecurity}
 	if c.User == "" {
-		c.User, c.Group = g.ScriptUser, g.ScriptGroup
+		c.User = g.ScriptUser
+		c.Group = g.ScriptGroup
 	}
 	return c
 }

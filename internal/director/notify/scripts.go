@@ -17,11 +17,13 @@ func (n *Notifier) runScripts(e status.Event) {
 		return
 	}
 	var s *config.Script
-	scripts, object := n.servers, e.VirtualServer+" "+e.RealServer
+	scripts := n.servers
+	object := e.VirtualServer + " " + e.RealServer
 	switch {
 	case e.Kind == status.KindVRRPNews && e.Origin.Instance != nil && e.State == "MASTER_RX_LOWER_PRI":
 		s = e.Origin.Instance.Notify.LowerPriority
-		scripts, object = n.routers, "INSTANCE "+e.Instance
+		scripts = n.routers
+		object = "INSTANCE " + e.Instance
 	case e.Kind == status.KindServer && e.Origin.Real != nil:
 		s = byState(e.State, e.Origin.Real.NotifyUp, e.Origin.Real.NotifyDown)
 	case e.Kind == status.KindVirtual && e.Origin.Virtual != nil:
@@ -43,7 +45,8 @@ func (n *Notifier) runRouterScripts(e status.Event) {
 	case e.Origin.Instance != nil:
 		notify = &e.Origin.Instance.Notify
 	case e.Origin.Group != nil:
-		notify, kind = &e.Origin.Group.Notify, "GROUP"
+		notify = &e.Origin.Group.Notify
+		kind = "GROUP"
 	default:
 		return
 	}

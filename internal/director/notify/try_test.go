@@ -25,7 +25,8 @@ func TestTry(t *testing.T) {
 		!strings.Contains(got[2].Error, "404") || strings.Contains(got[2].Receiver, "secret") {
 		t.Fatalf("got %v, %v", got, err)
 	}
-	if mail := <-messages; !strings.Contains(mail, "This is a test") || strings.Contains(mail, "a@example.org") == strings.Contains(mail, "b@example.org") {
+	mail := <-messages
+	if !strings.Contains(mail, "This is a test") || strings.Contains(mail, "a@example.org") == strings.Contains(mail, "b@example.org") {
 		t.Errorf("got the mail %s", mail)
 	}
 }

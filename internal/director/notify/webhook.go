@@ -90,7 +90,8 @@ func (h *webhook) post(ctx context.Context, address string, body any) ([]byte, e
 		return nil, h.masked(err)
 	}
 	defer response.Body.Close()
-	accepted, rest := response.StatusCode/100 == 2, io.LimitReader(response.Body, 4096)
+	accepted := response.StatusCode/100 == 2
+	rest := io.LimitReader(response.Body, 4096)
 	if accepted && !isRobot(h.Webhook) { // the status decides, unless a prompt body reports an error
 		defer time.AfterFunc(drainTimeout, cancel).Stop()
 		answer, _ := io.ReadAll(rest)

@@ -44,7 +44,9 @@ func TestAnyAnnounces(t *testing.T) {
 
 func TestCanDrain(t *testing.T) {
 	t.Parallel()
-	old, current, drained := connsync.PeerStatus{HasOurs: true, Old: true}, connsync.PeerStatus{HasOurs: true}, connsync.PeerStatus{HasOurs: true, Withdrawn: true}
+	old := connsync.PeerStatus{HasOurs: true, Old: true}
+	current := connsync.PeerStatus{HasOurs: true}
+	drained := connsync.PeerStatus{HasOurs: true, Withdrawn: true}
 	for _, row := range []struct {
 		name    string
 		peers   []connsync.PeerStatus
@@ -65,8 +67,10 @@ func TestCanDrain(t *testing.T) {
 
 func TestLocalOfPeers(t *testing.T) {
 	t.Parallel()
-	peer, r := netip.MustParseAddrPort("192.0.2.2:8849"), netipx.MustParseIPRange("198.51.100.8-198.51.100.9")
-	if got := localOf([]connsync.PeerStatus{{}, {Address: peer, Local: []netipx.IPRange{r}}}); len(got) != 1 || got[r] != peer.Addr() {
+	peer := netip.MustParseAddrPort("192.0.2.2:8849")
+	r := netipx.MustParseIPRange("198.51.100.8-198.51.100.9")
+	got := localOf([]connsync.PeerStatus{{}, {Address: peer, Local: []netipx.IPRange{r}}})
+	if len(got) != 1 || got[r] != peer.Addr() {
 		t.Errorf("got %v", got)
 	}
 	if got := new(Manager).PeersLocal(); got != nil {

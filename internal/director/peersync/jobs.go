@@ -48,7 +48,8 @@ func (k *Manager) daemons(s *config.SyncDaemon) []lvs.SyncDaemon {
 	d := s.Daemon
 	if s.Instance == "" {
 		master, backup := d, d
-		master.Role, backup.Role = lvs.SyncMaster, lvs.SyncBackup
+		master.Role = lvs.SyncMaster
+		backup.Role = lvs.SyncBackup
 		return []lvs.SyncDaemon{master, backup}
 	}
 	d.Role = lvs.SyncBackup
@@ -98,5 +99,6 @@ func (k *Manager) runPeer(ctx context.Context, s *syncconf.ConnectionSync) error
 func (k *Manager) setPeer(p *connsync.Peer, t Table) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.peer, k.table = p, t
+	k.peer = p
+	k.table = t
 }

@@ -103,9 +103,12 @@ func (k *Manager) setOverrides(w *connsync.Overrides) {
 
 // Set applies a configuration. Connection sync and IPVS sync daemons keep running if their settings are unchanged.
 func (k *Manager) Set(c *config.Config) {
-	needs, forOwners := needsOptions(c), c.AnnouncesFullNAT()
+	needs := needsOptions(c)
+	forOwners := c.AnnouncesFullNAT()
 	k.mu.Lock()
-	k.config, k.needsOptions, k.forOwners = c, needs, forOwners
+	k.config = c
+	k.needsOptions = needs
+	k.forOwners = forOwners
 	k.mu.Unlock()
 	k.notify()
 }

@@ -39,7 +39,8 @@ func TestRoles(t *testing.T) {
 	of := func(instance string, id int) *config.SyncDaemon {
 		s := &config.SyncDaemon{Daemon: lvs.SyncDaemon{Interface: "eth0"}, Instance: instance}
 		if id >= 0 {
-			s.Daemon.SyncID, s.HasID = uint8(id), true
+			s.Daemon.SyncID = uint8(id)
+			s.HasID = true
 		}
 		return s
 	}
@@ -94,7 +95,8 @@ func TestJobs(t *testing.T) {
 		k.Set(with("/no/key"))
 		first := jobs()
 		k.Set(with("/no/key"))
-		if again := jobs(); len(first) != 1 || !cmp.Equal(first, again, cmp.Comparer(func(a, b *job) bool { return a == b })) {
+		again := jobs()
+		if len(first) != 1 || !cmp.Equal(first, again, cmp.Comparer(func(a, b *job) bool { return a == b })) {
 			t.Errorf("the same configuration: %v, before %v", again, first)
 		}
 		k.Set(with("/no/other"))

@@ -50,7 +50,8 @@ func (w *skipWatch) mark(now time.Time, s *status.SyncStatus, services func() ([
 func countOpen(services []lvs.ServiceState) (open, optioned int) {
 	for i := range services {
 		for _, d := range services[i].Destinations {
-			if open += int(d.ActiveConns); d.Forwarding == lvs.FullNAT || services[i].Flags&lvs.SynProxy != 0 {
+			open += int(d.ActiveConns)
+			if d.Forwarding == lvs.FullNAT || services[i].Flags&lvs.SynProxy != 0 {
 				optioned += int(d.ActiveConns)
 			}
 		}

@@ -37,7 +37,8 @@ func TestSkippingPeer(t *testing.T) {
 		var w skipWatch
 		for second := range int64(2) {
 			s := &status.SyncStatus{Connections: 1000, Peers: []status.SyncPeer{row.peer}}
-			if w.mark(time.Unix(second, 0), s, services); s.Peers[0].SkipsSince.Equal(time.Unix(0, 0)) != row.want {
+			w.mark(time.Unix(second, 0), s, services)
+			if s.Peers[0].SkipsSince.Equal(time.Unix(0, 0)) != row.want {
 				t.Errorf("%s: it skips since %v", name, s.Peers[0].SkipsSince)
 			}
 		}

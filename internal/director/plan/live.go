@@ -51,7 +51,8 @@ func lostFlows(table active.Table, next *config.Config) (map[flow]int, error) {
 	for _, a := range addresses {
 		own = append(own, a.Prefix.Addr())
 	}
-	lost, leaving := map[flow]int{}, leavingLocal(services, next, own)
+	lost := map[flow]int{}
+	leaving := leavingLocal(services, next, own)
 	if len(leaving) == 0 {
 		return lost, nil
 	}

@@ -48,7 +48,8 @@ func (p *Plan) countLocalLoss(next *config.Config, lost map[flow]int) {
 		services[next.VirtualServers[i].Name] = next.VirtualServers[i].Services
 	}
 	for i := range p.Changes {
-		c, n := &p.Changes[i], 0
+		c := &p.Changes[i]
+		n := 0
 		for f, count := range lost {
 			if c.Change == "changed" && slices.ContainsFunc(services[c.Name], f.belongsTo) {
 				n += count

@@ -12,7 +12,11 @@ import (
 
 func TestLocalAddressesLeave(t *testing.T) {
 	addr := func(last byte) netip.Addr { return netip.AddrFrom4([4]byte{192, 0, 2, last}) }
-	own, kept, static, gone, vip := addr(1), addr(200), addr(201), addr(202), netip.AddrPortFrom(addr(100), 80)
+	own := addr(1)
+	kept := addr(200)
+	static := addr(201)
+	gone := addr(202)
+	vip := netip.AddrPortFrom(addr(100), 80)
 	next := &config.Config{
 		Local:          []config.LocalAddress{{Addr: kept}},
 		VirtualServers: []config.VirtualServer{{Name: "web", Services: []lvs.ServiceKey{{Protocol: lvs.TCP, Addr: vip}}}},

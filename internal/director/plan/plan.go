@@ -55,7 +55,8 @@ func Make(now *status.Snapshot, model config.Block, next *config.Config, live Li
 	for i := range now.VirtualServers {
 		was[now.VirtualServers[i].Name] = &now.VirtualServers[i]
 	}
-	wasModels, isModels := model.Blocks("virtual_servers"), nextModel.Blocks("virtual_servers")
+	wasModels := model.Blocks("virtual_servers")
+	isModels := nextModel.Blocks("virtual_servers")
 	wanted := map[string]bool{}
 	for i := range next.VirtualServers {
 		v := &next.VirtualServers[i]
@@ -140,7 +141,8 @@ func (c *Change) compareServers(old *status.VirtualStatus, v *config.VirtualServ
 	for i := range old.Servers {
 		was[old.Servers[i].Name] = &old.Servers[i]
 	}
-	wasModels, isModels := c.oldModel.Blocks("real_servers"), c.newModel.Blocks("real_servers")
+	wasModels := c.oldModel.Blocks("real_servers")
+	isModels := c.newModel.Blocks("real_servers")
 	wanted := map[string]bool{}
 	for i := range v.RealServers {
 		r := &v.RealServers[i]

@@ -79,14 +79,17 @@ func (r *Restart) predecessor(in *config.Instance) (found status.RouterStatus) {
 }
 
 func (r *Restart) router(in *config.Instance, f *status.RouterForecast) {
-	now, harm, result := r.predecessor(in), Loses, ""
+	now := r.predecessor(in)
+	harm := Loses
+	result := ""
 	switch now.State {
 	case "":
 		if r.runs {
 			harm = Flawed // the instance is new, so it loses nothing
 		}
 	case "FAULT":
-		harm, result = Flawed, ", as it is now"
+		harm = Flawed
+		result = ", as it is now"
 	case "MASTER":
 		result = " and lose its VIPs"
 	case "BACKUP":
@@ -164,7 +167,8 @@ func (r *Restart) Untried(c *config.Config, f *status.Forecast) {
 	for i := range f.Pools {
 		for j, s := range f.Pools[i].Servers {
 			if s.Untried {
-				first, n = cmp.Or(first, c.VirtualServers[i].RealServers[j].At), n+1
+				first = cmp.Or(first, c.VirtualServers[i].RealServers[j].At)
+				n = n + 1
 			}
 		}
 	}
@@ -176,10 +180,13 @@ func (r *Restart) Untried(c *config.Config, f *status.Forecast) {
 // Dropped adds the VIPs and services that the running director has, and c lacks. The file was edited after the last
 // reload, or this version reads it differently.
 func (r *Restart) Dropped(c *config.Config) {
-	at, owners, services := syntax.Position{File: c.File, Line: 1}, c.VRRP.Owners(), map[string]bool{}
+	at := syntax.Position{File: c.File, Line: 1}
+	owners := c.VRRP.Owners()
+	services := map[string]bool{}
 	for i := range r.now.VRRP {
 		now := &r.now.VRRP[i]
-		if j := slices.IndexFunc(now.Addresses, func(a netip.Addr) bool { return owners[a] == "" }); j >= 0 && now.State != "FAULT" {
+		j := slices.IndexFunc(now.Addresses, func(a netip.Addr) bool { return owners[a] == "" })
+		if j >= 0 && now.State != "FAULT" {
 			r.Add(Loses, at, "", "the running director has the VIP %s, and this file lacks it: if you mean that, reload first", now.Addresses[j])
 		}
 	}
@@ -190,7 +197,8 @@ func (r *Restart) Dropped(c *config.Config) {
 	}
 	for i := range r.now.VirtualServers {
 		now := &r.now.VirtualServers[i]
-		if j := slices.IndexFunc(now.Service, func(s string) bool { return !services[s] }); j >= 0 && now.Quorum {
+		j := slices.IndexFunc(now.Service, func(s string) bool { return !services[s] })
+		if j >= 0 && now.Quorum {
 			r.Add(Loses, at, "", "the running director has the service %s, and this file lacks it: if you mean that, reload first", now.Service[j])
 		}
 	}

@@ -34,7 +34,9 @@ func restartConfig(t *testing.T) *config.Config {
 	t.Helper()
 	c, _ := configtest.Load(t, restartFile)
 	v := &c.VirtualServers[0]
-	v.Name, v.RealServers[0].Name, v.RealServers[1].Name = "web", "one", "two"
+	v.Name = "web"
+	v.RealServers[0].Name = "one"
+	v.RealServers[1].Name = "two"
 	return c
 }
 
@@ -43,16 +45,19 @@ func checkRestart(t *testing.T, name string, r *Restart, harm Harm, want ...stri
 	var got []string
 	worst := syntax.Note
 	for _, f := range r.Findings {
-		got, worst = append(got, fmt.Sprintf("%d: %s", f.At.Line, f.Reason)), max(worst, f.Severity)
+		got = append(got, fmt.Sprintf("%d: %s", f.At.Line, f.Reason))
+		worst = max(worst, f.Severity)
 	}
-	if diff := cmp.Diff(want, got); diff != "" || r.Harm != harm || (worst == syntax.Note) != (harm == Harmless) {
+	diff := cmp.Diff(want, got)
+	if diff != "" || r.Harm != harm || (worst == syntax.Note) != (harm == Harmless) {
 		t.Errorf("%s: harm %d, want %d; severity %d (-want +got):\n%s", name, r.Harm, harm, worst, diff)
 	}
 }
 
 func TestForetellRouters(t *testing.T) {
 	t.Parallel()
-	c, vips := restartConfig(t), []netip.Addr{netip.MustParseAddr("192.0.2.100")}
+	c := restartConfig(t)
+	vips := []netip.Addr{netip.MustParseAddr("192.0.2.100")}
 	runs := func(name, state string, vips []netip.Addr, peer uint8) *status.Snapshot {
 		s := status.RouterStatus{Name: name, State: state, Priority: 100, Addresses: vips}
 		if peer > 0 {
@@ -62,7 +67,8 @@ func TestForetellRouters(t *testing.T) {
 	}
 	why := status.LineNote{At: syntax.Position{Line: 9}, Text: "why"}
 	fault := status.RouterForecast{Priority: 90, Faults: []status.LineNote{why}}
-	same, lower := status.RouterForecast{Priority: 100}, status.RouterForecast{Priority: 90}
+	same := status.RouterForecast{Priority: 100}
+	lower := status.RouterForecast{Priority: 90}
 	const moves = "1: A would have priority 90, not 100 as now, so its VIPs may move"
 	for _, row := range []struct {
 		name string
@@ -138,7 +144,8 @@ func TestForetellPools(t *testing.T) {
 func TestFound(t *testing.T) {
 	t.Parallel()
 	const leaves, all = "3: 192.0.2.11 would leave web: why", "3: web would lose all its servers: if you mean that, reload first"
-	bad, good := netip.MustParseAddr("192.0.2.11"), netip.MustParseAddr("192.0.2.12")
+	bad := netip.MustParseAddr("192.0.2.11")
+	good := netip.MustParseAddr("192.0.2.12")
 	refuses := func(a netip.AddrPort) string { return map[netip.Addr]string{bad: "why"}[a.Addr()] }
 	for _, row := range []struct {
 		name, block string
@@ -170,7 +177,8 @@ func TestUntriedChecks(t *testing.T) {
 func TestDropped(t *testing.T) {
 	t.Parallel()
 	const lacks = ", and this file lacks it: if you mean that, reload first"
-	c, vip := restartConfig(t), func(a string) []netip.Addr { return []netip.Addr{netip.MustParseAddr(a)} }
+	c := restartConfig(t)
+	vip := func(a string) []netip.Addr { return []netip.Addr{netip.MustParseAddr(a)} }
 	r := Foretell(c, &status.Forecast{}, &status.Snapshot{
 		VRRP: []status.RouterStatus{
 			{State: "MASTER", Addresses: vip("192.0.2.100")}, {State: "BACKUP", Addresses: vip("192.0.2.101")}, {State: "FAULT", Addresses: vip("192.0.2.102")},

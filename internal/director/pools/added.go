@@ -10,7 +10,8 @@ import (
 func (d *Director) useKnownResults() (events []status.Event) {
 	for _, p := range d.pools {
 		for i := range p.vs.RealServers {
-			rs, state := &p.vs.RealServers[i], &p.state.Servers[i]
+			rs := &p.vs.RealServers[i]
+			state := &p.state.Servers[i]
 			if state.Known || rs.HasRole() {
 				continue
 			}

@@ -20,7 +20,8 @@ func (d *Director) adopt(stored *storedState) {
 	for _, s := range services {
 		found[s.ServiceKey] = s.Destinations
 	}
-	serves, adopted := map[checker.Key]bool{}, 0
+	serves := map[checker.Key]bool{}
+	adopted := 0
 	for _, p := range d.pools {
 		p.filePorts = hasFilePorts(p.vs, func(key lvs.ServiceKey) []destinationAddr {
 			if servers, ok := found[key]; ok {
@@ -49,11 +50,13 @@ func (d *Director) adopt(stored *storedState) {
 
 // adoptService claims a service's configured servers, and records for their checks whether they take connections.
 func (d *Director) adoptService(p *poolState, key lvs.ServiceKey, servers []lvs.Destination, serves map[checker.Key]bool) {
-	listed, ours := byAddress(servers), setOf(d.managed[key])
+	listed := byAddress(servers)
+	ours := setOf(d.managed[key])
 	claim := func(addr destinationAddr) (serving bool) {
 		server := listed[addr]
 		if server != nil && !ours[addr] {
-			d.managed[key], ours[addr] = append(d.managed[key], addr), true
+			d.managed[key] = append(d.managed[key], addr)
+			ours[addr] = true
 		}
 		return server != nil && server.Weight > 0
 	}
@@ -65,7 +68,8 @@ func (d *Director) adoptService(p *poolState, key lvs.ServiceKey, servers []lvs.
 		serving := claim(p.address(rs, key))
 		for j, check := range p.checks[i] {
 			// Files and BFD report at once, and only a database can say which role it has. A weight of 0 shows nothing.
-			if c := &rs.Checks[j]; c.Kind != checker.KindFile && c.Kind != checker.KindBFD && c.Role() == nil && rs.Destination.Weight > 0 {
+			c := &rs.Checks[j]
+			if c.Kind != checker.KindFile && c.Kind != checker.KindBFD && c.Role() == nil && rs.Destination.Weight > 0 {
 				serves[check] = serves[check] || serving
 			}
 		}

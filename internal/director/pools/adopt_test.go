@@ -17,7 +17,8 @@ func TestAdopt(t *testing.T) {
 			vs.RealServers[0].Destination, {Addr: netip.MustParseAddrPort("198.51.100.99:80"), Weight: 1},
 		}}
 		left.ServiceKey = vs.Services[0]
-		s.table.services, s.inherits = []lvs.ServiceState{left}, true
+		s.table.services = []lvs.ServiceState{left}
+		s.inherits = true
 		s.run()
 		defer s.end()
 		s.wants("at the start", "TCP 192.0.2.1:80 wrr: 198.51.100.99:80=1 198.51.100.11:80=1")

@@ -85,7 +85,8 @@ func (d *Director) dataPathFailed(err error) {
 		d.emit(status.Unlogged, status.Event{Kind: status.KindDataPath, State: "FAILED", Message: "The data path cannot be changed", Reason: err.Error()})
 	}
 	d.dataPathErr = err
-	d.retryAt, d.retryDelay = d.options.Now().Add(minRetryDelay), minRetryDelay
+	d.retryAt = d.options.Now().Add(minRetryDelay)
+	d.retryDelay = minRetryDelay
 }
 
 func isNoService(err error) bool {

@@ -80,7 +80,9 @@ func (p *poolState) addLoadWeights(servers []status.ServerStatus) {
 	scale := pool.LoadScale(p.vs, p.state, percents)
 	for i := range servers {
 		w := p.byLoad[p.id(i)]
-		w.Percent, w.Base, w.Full = percents[i], p.state.Servers[i].Weight, p.state.Servers[i].Weight*scale
+		w.Percent = percents[i]
+		w.Base = p.state.Servers[i].Weight
+		w.Full = p.state.Servers[i].Weight * scale
 		if w.Percent == 100 {
 			w.Cause = nil
 		}

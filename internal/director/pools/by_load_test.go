@@ -14,7 +14,8 @@ func TestLoadWeights(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		pool := func(byLoad bool) config.VirtualServer {
 			vs := virtual(1, 11, 12, 13)
-			vs.WeightByLoad, vs.Quorum = byLoad, 3
+			vs.WeightByLoad = byLoad
+			vs.Quorum = 3
 			return vs
 		}
 		s := newScene(t, pool(true))
@@ -24,11 +25,13 @@ func TestLoadWeights(t *testing.T) {
 			t.Helper()
 			snapshot, err := s.daemon.Snapshot(t.Context())
 			must.NoError(t, err)
-			v, got := snapshot.VirtualServers[0], ""
+			v := snapshot.VirtualServers[0]
+			got := ""
 			for _, d := range s.table.services[0].Destinations {
 				got = fmt.Sprint(d.Weight, " ") + got // the newest comes first
 			}
-			if got += fmt.Sprint("sum ", v.Sum); v.Servers[2].ByLoad != nil {
+			got += fmt.Sprint("sum ", v.Sum)
+			if v.Servers[2].ByLoad != nil {
 				got += fmt.Sprintf(", %d%% of %d", v.Servers[2].ByLoad.Percent, v.Servers[2].ByLoad.Full)
 			}
 			if got != want {

@@ -65,7 +65,8 @@ func TestReload(t *testing.T) {
 		s := newScene(t, virtual(1, 11, 12), virtual(2, 11))
 		s.run()
 		s.report("198.51.100.12", false)
-		s.table.log, s.reported = nil, nil
+		s.table.log = nil
+		s.reported = nil
 
 		s.refuse = errors.New("test.conf:3: nonsense")
 		if err := s.daemon.Reload(t.Context(), status.Cause{}); err == nil {
@@ -151,7 +152,9 @@ func TestOverride(t *testing.T) {
 		s.reported = nil
 		hour := time.Now().Add(time.Hour)
 		ids, err := s.director.Override(t.Context(), status.ServerQuery{RealServer: "198.51.100.11"}, status.Cause{}, func(o status.Override) status.Override {
-			o.Disabled, o.Reason, o.Until = true, "noon", hour
+			o.Disabled = true
+			o.Reason = "noon"
+			o.Until = hour
 			return o
 		})
 		if err != nil || len(ids) != 2 {
@@ -180,7 +183,8 @@ func TestWeightInSlowStart(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		vs := virtual(1, 11)
-		vs.RealServers[0].Destination.Weight, vs.RealServers[0].SlowStart = 100, 10*time.Second
+		vs.RealServers[0].Destination.Weight = 100
+		vs.RealServers[0].SlowStart = 10 * time.Second
 		s := newScene(t, vs)
 		s.run()
 		s.wants("at the start", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=100")
@@ -269,7 +273,8 @@ func TestDrainIsRemembered(t *testing.T) {
 		var was []string
 		for _, step := range []struct{ drain, disabled bool }{{true, true}, {false, false}, {false, true}, {false, false}} {
 			_, err := s.director.Override(t.Context(), status.ServerQuery{RealServer: "198.51.100.11"}, status.Cause{Drain: step.drain}, func(o status.Override) status.Override {
-				was, o.Disabled = append(was, o.LogText()), step.disabled
+				was = append(was, o.LogText())
+				o.Disabled = step.disabled
 				return o
 			})
 			must.NoError(t, err)

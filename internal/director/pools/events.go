@@ -29,9 +29,12 @@ func (d *Director) emitCheck(p *poolState, at checkRef, was checker.State, r che
 	}
 	switch {
 	case r.State.Up && (!was.Up || !was.HasRun):
-		e.State, e.Message = "UP", successMessage(check, rs, p.vs)
+		e.State = "UP"
+		e.Message = successMessage(check, rs, p.vs)
 	case !r.State.Up && (was.Up || !was.HasRun):
-		e.State, e.Message, level = "DOWN", failureMessage(check, rs, p.vs), slog.LevelWarn
+		e.State = "DOWN"
+		e.Message = failureMessage(check, rs, p.vs)
+		level = slog.LevelWarn
 		if n := r.State.Failures - 1; n > 0 {
 			e.Message += fmt.Sprintf(" after %d retries", n)
 		} else if check.Retry == 0 && check.Kind != checker.KindBFD {
@@ -39,7 +42,8 @@ func (d *Director) emitCheck(p *poolState, at checkRef, was checker.State, r che
 		}
 		e.Message += "."
 	case !r.State.Last.OK:
-		e.State, e.Message = "FAILED", failureMessage(check, rs, p.vs)+"."
+		e.State = "FAILED"
+		e.Message = failureMessage(check, rs, p.vs) + "."
 	default:
 		return // only the weight changed, which emitChange reports
 	}
@@ -114,36 +118,48 @@ func (d *Director) emitChange(p *poolState, c pool.Change) {
 	e := status.Event{VirtualServer: p.vs.Name, Origin: status.Origin{Virtual: p.vs, Alive: p.alive()}}
 	if c.Server >= 0 {
 		rs := &p.vs.RealServers[c.Server]
-		e.RealServer, e.Origin.Real = rs.Name, rs
+		e.RealServer = rs.Name
+		e.Origin.Real = rs
 		e.Reason = d.downReason(p, c.Server, nil)
 	}
 	level := slog.LevelInfo
 	switch c.Kind {
 	case pool.ServerUp:
-		e.Kind, e.State = status.KindServer, "UP"
+		e.Kind = status.KindServer
+		e.State = "UP"
 		e.Message = fmt.Sprintf("%s VS %s", either(e.Origin.Real.Inhibit, "Enabling service "+e.RealServer+" of", "Adding service "+e.RealServer+" to"), e.VirtualServer)
 		e.Reason = ""
 	case pool.ServerDown:
-		e.Kind, e.State, level = status.KindServer, "DOWN", slog.LevelWarn
+		e.Kind = status.KindServer
+		e.State = "DOWN"
+		level = slog.LevelWarn
 		e.Standby = d.failsOnlyBy(checker.Result.ChangesRole, p, c.Server, nil)
 		e.Message = fmt.Sprintf("%s VS %s", either(e.Origin.Real.Inhibit, "Disabling service "+e.RealServer+" of", "Removing service "+e.RealServer+" from"), e.VirtualServer)
 	case pool.WeightChanged:
-		e.Kind, e.State = status.KindWeight, fmt.Sprint(c.To)
+		e.Kind = status.KindWeight
+		e.State = fmt.Sprint(c.To)
 		e.Message = fmt.Sprintf("Changing weight from %d to %d for active service %s of VS %s", c.From, c.To, e.RealServer, e.VirtualServer)
 	case pool.QuorumUp:
-		e.Kind, e.State = status.KindVirtual, "UP"
+		e.Kind = status.KindVirtual
+		e.State = "UP"
 		e.Message = fmt.Sprintf("Gained quorum %d+%d=%d <= %d for VS %s", c.Quorum, c.Hysteresis, c.Quorum+c.Hysteresis, c.Sum, e.VirtualServer)
 	case pool.QuorumDown:
-		e.Kind, e.State, level = status.KindVirtual, "DOWN", slog.LevelWarn
+		e.Kind = status.KindVirtual
+		e.State = "DOWN"
+		level = slog.LevelWarn
 		e.Standby = d.awaitsPrimary(p)
 		e.Message = fmt.Sprintf("Lost quorum %d-%d=%d > %d for VS %s", c.Quorum, c.Hysteresis, c.Quorum-c.Hysteresis, c.Sum, e.VirtualServer)
 	case pool.QuorumMissing:
-		e.Kind, e.State, level = status.KindVirtual, "DOWN", slog.LevelWarn
+		e.Kind = status.KindVirtual
+		e.State = "DOWN"
+		level = slog.LevelWarn
 		e.Message = fmt.Sprintf("Starting with quorum down %d+%d=%d > %d for VS %s", c.Quorum, c.Hysteresis, c.Quorum+c.Hysteresis, c.Sum, e.VirtualServer)
 	case pool.SorryIn, pool.SorryOut:
-		e.Kind, e.State = status.KindSorry, either(c.Kind == pool.SorryIn, "UP", "DOWN")
+		e.Kind = status.KindSorry
+		e.State = either(c.Kind == pool.SorryIn, "UP", "DOWN")
 		e.RealServer = p.vs.Sorry.Name
-		in, out := either(p.vs.Sorry.Inhibit, "Enabling", "Adding"), either(p.vs.Sorry.Inhibit, "Disabling", "Removing")
+		in := either(p.vs.Sorry.Inhibit, "Enabling", "Adding")
+		out := either(p.vs.Sorry.Inhibit, "Disabling", "Removing")
 		e.Message = fmt.Sprintf("%s sorry server %s %s VS %s", either(c.Kind == pool.SorryIn, in, out), e.RealServer, either(c.Kind == pool.SorryIn, "to", "from"), e.VirtualServer)
 	}
 	d.emit(level, e)
@@ -170,7 +186,8 @@ func (d *Director) emitGuard(held bool) {
 	e := status.Event{Kind: status.KindGuard, State: "RELEASED", Message: "Enough real servers answer again: the pools follow the health checks"}
 	level := slog.LevelInfo
 	if held {
-		e.State, level = "HOLDING", slog.LevelError
+		e.State = "HOLDING"
+		level = slog.LevelError
 		e.Message = fmt.Sprintf("%d %% or more of all real servers have failed within %v: the fault may be in this director's own network, so the pools stay unchanged",
 			d.config.Drover.MassFailureGuard, guardWindow)
 	}

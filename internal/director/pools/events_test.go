@@ -20,7 +20,8 @@ func TestNoteIsLogged(t *testing.T) {
 	vs := virtual(1, 11)
 	was := checker.State{Up: true, HasRun: true}
 	is := was
-	is.Last.OK, is.Note = true, "/: Content-Length is 100, the body has 5 bytes"
+	is.Last.OK = true
+	is.Note = "/: Content-Length is 100, the body has 5 bytes"
 	d.emitCheck(newPoolState(&vs), checkRef{}, was, checker.Report{State: is})
 	if n := strings.Count(log.String(), "\n"); n != 1 || !strings.Contains(log.String(), is.Note) {
 		t.Errorf("the log:\n%s", log.String())

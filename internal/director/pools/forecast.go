@@ -41,7 +41,8 @@ func Foresee(ctx context.Context, c *config.Config, run bool, bfd func(session s
 }
 
 func foreseePool(vs *config.VirtualServer, stateOf func(*checker.Check) checker.State) status.PoolForecast {
-	servers, verdicts := make([]status.ServerForecast, len(vs.RealServers)), make([]pool.Verdict, len(vs.RealServers))
+	servers := make([]status.ServerForecast, len(vs.RealServers))
+	verdicts := make([]pool.Verdict, len(vs.RealServers))
 	for i := range servers {
 		verdicts[i].Alive = true
 		for j := range vs.RealServers[i].Checks {
@@ -51,7 +52,8 @@ func foreseePool(vs *config.VirtualServer, stateOf func(*checker.Check) checker.
 				servers[i].Untried = true
 				continue
 			}
-			if verdicts[i].AddCheck(check, state); !state.Up {
+			verdicts[i].AddCheck(check, state)
+			if !state.Up {
 				servers[i].Out = check.Keyword() + ": " + state.Last.Reason
 			}
 		}
@@ -82,7 +84,8 @@ func spread(checks []checker.Check) {
 		}
 	}
 	for i := range checks {
-		c, needed := &checks[i], time.Duration(len(checks))*probeSpacing
+		c := &checks[i]
+		needed := time.Duration(len(checks)) * probeSpacing
 		if c.Misc != nil {
 			needed = time.Duration(len(programs)-1) * programSpacing
 		}
@@ -94,7 +97,8 @@ func spread(checks []checker.Check) {
 // have done so when ctx ends.
 func tryChecks(ctx context.Context, c *config.Config) map[*checker.Check]checker.State {
 	originals := runnableChecks(c)
-	checks, known := make([]checker.Check, len(originals)), map[checker.Key]checker.State{}
+	checks := make([]checker.Check, len(originals))
+	known := map[checker.Key]checker.State{}
 	waiting := map[checker.Key][]*checker.Check{}
 	for i, original := range originals {
 		checks[i] = *original
@@ -102,7 +106,8 @@ func tryChecks(ctx context.Context, c *config.Config) map[*checker.Check]checker
 	spread(checks)
 	for i, original := range originals {
 		key := checks[i].Key()
-		known[key], waiting[key] = checker.State{Up: true, HasRun: true}, append(waiting[key], original)
+		known[key] = checker.State{Up: true, HasRun: true}
+		waiting[key] = append(waiting[key], original)
 	}
 	runner := checker.New(func(checker.Report) {})
 	defer runner.Close()

@@ -23,7 +23,8 @@ func TestForesee(t *testing.T) {
 	once := t.TempDir() + "/once"
 	ended, end := context.WithCancel(t.Context())
 	end()
-	serves, untried := status.ServerForecast{}, status.ServerForecast{Untried: true}
+	serves := status.ServerForecast{}
+	untried := status.ServerForecast{Untried: true}
 	out := func(why string) status.ServerForecast { return status.ServerForecast{Out: why} }
 	for _, row := range []struct {
 		name, pool, check string

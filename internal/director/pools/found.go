@@ -24,7 +24,8 @@ func (d *Director) SetServers(c *config.Config) {
 // FoundHealth returns what the checks say, at this moment, of the servers in the pools of a discover block. A server
 // that is in several has its best health. Port 0 stands for any port.
 func (d *Director) FoundHealth(name string) func(netip.AddrPort) pool.Health {
-	byPort, byAddress := map[netip.AddrPort]pool.Health{}, map[netip.AddrPort]pool.Health{}
+	byPort := map[netip.AddrPort]pool.Health{}
+	byAddress := map[netip.AddrPort]pool.Health{}
 	record := func(in map[netip.AddrPort]pool.Health, at netip.AddrPort, h pool.Health) {
 		if other, ok := in[at]; !ok || h > other {
 			in[at] = h
@@ -37,9 +38,11 @@ func (d *Director) FoundHealth(name string) func(netip.AddrPort) pool.Health {
 				continue
 			}
 			for i := range p.vs.RealServers {
-				to, h := &p.vs.RealServers[i].Destination, pool.HealthOf(p.checks[i], states)
+				to := &p.vs.RealServers[i].Destination
+				h := pool.HealthOf(p.checks[i], states)
 				anyPort := netip.AddrPortFrom(to.Addr.Addr(), 0)
-				if record(byPort, anyPort, h); to.Forwarding.Translates() {
+				record(byPort, anyPort, h)
+				if to.Forwarding.Translates() {
 					record(byPort, to.Addr, h)
 				} else {
 					record(byAddress, anyPort, h) // DR and TUN have no port of their own

@@ -47,7 +47,8 @@ func (d *Director) FoundLeavers(name string) Leavers {
 
 // InUse returns the listed addresses of the servers that may have an open connection.
 func (l Leavers) InUse(t ConnectionCounter) (map[netip.AddrPort]bool, error) {
-	used, walks := map[netip.AddrPort]bool{}, 0
+	used := map[netip.AddrPort]bool{}
+	walks := 0
 	for key, servers := range l {
 		service, err := t.Service(key)
 		if err != nil && !isNoService(err) {

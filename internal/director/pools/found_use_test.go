@@ -44,11 +44,13 @@ func TestLeaversInUse(t *testing.T) {
 		{"no service", lvs.TCP, 0, 0, 0, fakeCounter{err: lvs.ErrNoService}, 0},
 		{"no table", lvs.TCP, 0, 0, 0, fakeCounter{err: broken}, -1},
 	} {
-		leaving, to := map[netip.AddrPort]netip.AddrPort{}, &row.counter.service.Destinations
+		leaving := map[netip.AddrPort]netip.AddrPort{}
+		to := &row.counter.service.Destinations
 		*to = []lvs.Destination{{ActiveConns: 1}} // one that stays
 		for i := range row.servers {
 			at := netip.AddrPortFrom(netip.MustParseAddr("198.51.100.11"), uint16(1+i))
-			leaving[at], *to = at, append(*to, lvs.Destination{Addr: at, ActiveConns: row.active, InactConns: row.inactive})
+			leaving[at] = at
+			*to = append(*to, lvs.Destination{Addr: at, ActiveConns: row.active, InactConns: row.inactive})
 		}
 		used, err := Leavers{{Protocol: row.protocol}: leaving}.InUse(&row.counter)
 		if len(used) != max(row.want, 0) || (err != nil) != (row.want < 0) {
@@ -59,12 +61,17 @@ func TestLeaversInUse(t *testing.T) {
 
 func TestLeavingServerIsDrained(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		vs, listed := virtual(1, 11, 12), netip.MustParseAddrPort("198.51.100.12:0")
+		vs := virtual(1, 11, 12)
+		listed := netip.MustParseAddrPort("198.51.100.12:0")
 		vs.RealServers[0].Found = "web"
 		rs := &vs.RealServers[1]
-		rs.Found, rs.Listed, rs.Leaving = "web", listed, true
+		rs.Found = "web"
+		rs.Listed = listed
+		rs.Leaving = true
 		mark := lvs.ServiceKey{Mark: 7, Family: lvs.IPv4}
-		vs.Group, vs.Services, rs.Destination.Forwarding = "web", append(vs.Services, mark), lvs.DirectRoute
+		vs.Group = "web"
+		vs.Services = append(vs.Services, mark)
+		rs.Destination.Forwarding = lvs.DirectRoute
 		s := newScene(t, vs)
 		s.run()
 		defer s.end()

@@ -19,7 +19,8 @@ func TestReloadRepairs(t *testing.T) {
 		all := s.table.services
 		all[0].Destinations = all[0].Destinations[1:] // the newest is first
 		all[1].Destinations[1].Weight = 77
-		all[1].Destinations[0].Weight, all[1].Destinations[0].Drain = 0, true
+		all[1].Destinations[0].Weight = 0
+		all[1].Destinations[0].Drain = true
 		all[2].Scheduler = "sh"
 		s.table.staged = all
 		s.director.Set(s.config)
@@ -58,7 +59,8 @@ func TestRetriesKeepADrain(t *testing.T) {
 
 		must.NoError(t, s.director.do(t.Context(), func() {
 			drained := &s.table.services[0].Destinations[1] // the newest is first
-			drained.Weight, drained.Drain = 0, true
+			drained.Weight = 0
+			drained.Drain = true
 		}))
 
 		s.sleep(maxRetryDelay + 2*tickInterval)

@@ -13,7 +13,8 @@ var mark9 = lvs.ServiceKey{Mark: 9, Family: lvs.IPv4}
 
 func markGroup(servers ...int) config.VirtualServer {
 	vs := virtual(1, servers...)
-	vs.Group, vs.Services = "G", append([]lvs.ServiceKey{mark9}, vs.Services...)
+	vs.Group = "G"
+	vs.Services = append([]lvs.ServiceKey{mark9}, vs.Services...)
 	return vs
 }
 
@@ -27,7 +28,8 @@ func TestMarkPorts(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			s := newScene(t, markGroup(11))
-			if s.inherits = c.left != ""; s.inherits {
+			s.inherits = c.left != ""
+			if s.inherits {
 				left := lvs.ServiceState{Service: lvs.Service{ServiceKey: mark9, Scheduler: "wrr"}}
 				left.Destinations = []lvs.Destination{{Addr: netip.MustParseAddrPort(c.left), Weight: 1, Forwarding: lvs.DirectRoute}}
 				s.table.services = []lvs.ServiceState{left}
@@ -43,7 +45,8 @@ func TestMarkPorts(t *testing.T) {
 			defer s.end()
 			s.wants(c.name+", restarted", want)
 			snapshot, err := s.daemon.Snapshot(t.Context())
-			if v := snapshot.VirtualServers[0]; err != nil || v.Servers[0].Weight != 1 || v.FilePorts != (c.want == "80") {
+			v := snapshot.VirtualServers[0]
+			if err != nil || v.Servers[0].Weight != 1 || v.FilePorts != (c.want == "80") {
 				t.Errorf("%s: status %+v, %v", c.name, v, err)
 			}
 			s.report("100.11", false)

@@ -63,7 +63,8 @@ func TestAlphaNotifies(t *testing.T) {
 			vs := virtual(1, 11, 12)
 			first := &vs.RealServers[0]
 			vs.Sorry = &virtual(1, 19).RealServers[0]
-			first.Checks[0].StartDown, vs.RealServers[1].Checks[0].StartDown = true, true
+			first.Checks[0].StartDown = true
+			vs.RealServers[1].Checks[0].StartDown = true
 			first.Checks = append(first.Checks, first.Checks[0])
 			first.Checks[1].Retry = retry
 			return vs
@@ -89,9 +90,11 @@ func TestKnownResultsNotify(t *testing.T) {
 	const up, down, quorum = "198.51.100.11:80 of 192.0.2.2:80 UP", "198.51.100.12:80 of 192.0.2.2:80 DOWN", "192.0.2.2:80 UP"
 	for alpha, want := range map[bool][]string{true: {down, up, quorum}, false: {down, quorum}} {
 		synctest.Test(t, func(t *testing.T) {
-			first, second := virtual(1, 11, 12, 13), virtual(2, 11, 12, 13)
+			first := virtual(1, 11, 12, 13)
+			second := virtual(2, 11, 12, 13)
 			for i := range first.RealServers {
-				first.RealServers[i].Checks[0].StartDown, second.RealServers[i].Checks[0].StartDown = alpha, alpha
+				first.RealServers[i].Checks[0].StartDown = alpha
+				second.RealServers[i].Checks[0].StartDown = alpha
 			}
 			s := newScene(t, first)
 			s.run()
@@ -115,7 +118,8 @@ func TestOmegaNotifies(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		serving, lost := virtual(1, 11, 12), virtual(2, 12)
-		serving.Omega, lost.Omega = true, true
+		serving.Omega = true
+		lost.Omega = true
 		s := newScene(t, serving, lost, virtual(3, 11))
 		s.run()
 		s.report("198.51.100.12", false)
@@ -146,8 +150,10 @@ func TestStartUndoesOmega(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			file := func(life int) config.VirtualServer {
 				vs := virtual(1, 11, 12, 13) // the last has no alpha
-				vs.Omega, vs.Quorum = c.omega[life], c.quorum[life]
-				vs.RealServers[0].Checks[0].StartDown, vs.RealServers[1].Checks[0].StartDown = true, true
+				vs.Omega = c.omega[life]
+				vs.Quorum = c.quorum[life]
+				vs.RealServers[0].Checks[0].StartDown = true
+				vs.RealServers[1].Checks[0].StartDown = true
 				return vs
 			}
 			s := newScene(t, file(0))
@@ -175,7 +181,9 @@ func TestFileCountsAtOnce(t *testing.T) {
 			alpha          bool
 		}{{1, 0, false}, {0, 0, true}, {3, 2, false}} {
 			check := &vs.RealServers[i].Checks[0]
-			check.Kind, check.Misc, check.StartDown = checker.KindFile, nil, row.alpha
+			check.Kind = checker.KindFile
+			check.Misc = nil
+			check.StartDown = row.alpha
 			check.File = &checker.File{Path: filepath.Join(folder, fmt.Sprint(i)), Weight: row.weight}
 			if err := os.WriteFile(check.File.Path, fmt.Appendln(nil, row.number), 0o644); err != nil {
 				t.Fatal(err)
@@ -221,7 +229,8 @@ func TestNotifyAtStart(t *testing.T) {
 func TestAliveInEvents(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		before, after := virtual(1, 11, 12, 13, 14), virtual(1, 11, 12, 13)
+		before := virtual(1, 11, 12, 13, 14)
+		after := virtual(1, 11, 12, 13)
 		after.Omega = true
 		s := newScene(t, before)
 		s.run()

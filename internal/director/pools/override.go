@@ -46,18 +46,24 @@ func (d *Director) override(p *poolState, server int, cause status.Cause, change
 	id := p.id(server)
 	was := d.overrides[id]
 	is := overrideEntry{change(was.Override), was.unknown}
-	is.By, is.Reason = cause.By, cause.Reason
+	is.By = cause.By
+	is.Reason = cause.Reason
 	is.Drained = is.Disabled && (cause.Drain || is.Drained)
 	// The new override must win even if the old one came from a director whose clock is ahead.
-	is.At, is.Director = later(d.options.Now(), was.At.Add(1)), ""
+	is.At = later(d.options.Now(), was.At.Add(1))
+	is.Director = ""
 	e := status.Event{Kind: status.KindOverride, VirtualServer: id.VirtualServer, RealServer: id.RealServer, Reason: cause.Reason, By: cause.By, From: cause.From}
-	e.State, e.Message = "SET", fmt.Sprintf("Override of service %s of VS %s: %s", id.RealServer, id.VirtualServer, is.LogText())
+	e.State = "SET"
+	e.Message = fmt.Sprintf("Override of service %s of VS %s: %s", id.RealServer, id.VirtualServer, is.LogText())
 	if is.Empty() {
-		is.unknown, is.Until = nil, time.Time{}
-		e.State, e.Message = "CLEARED", fmt.Sprintf("Override of service %s of VS %s is cleared, it was: %s", id.RealServer, id.VirtualServer, was.LogText())
+		is.unknown = nil
+		is.Until = time.Time{}
+		e.State = "CLEARED"
+		e.Message = fmt.Sprintf("Override of service %s of VS %s is cleared, it was: %s", id.RealServer, id.VirtualServer, was.LogText())
 	}
 	d.overrides[id] = is
-	p.dirty, d.unsaved = true, true
+	p.dirty = true
+	d.unsaved = true
 	if !is.Empty() || !was.Empty() {
 		d.emit(slog.LevelInfo, e)
 		d.warnNoSync()

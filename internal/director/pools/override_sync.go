@@ -76,7 +76,8 @@ func (d *Director) ReceiveOverrides(overrides []connsync.Override) {
 
 // mergeOverrides applies each override from a peer that is newer than the local one for the same server.
 func (d *Director) mergeOverrides(overrides []connsync.Override) {
-	now, changed := d.options.Now(), false
+	now := d.options.Now()
+	changed := false
 	for _, received := range overrides {
 		var w storedOverride
 		if err := json.Unmarshal(received.Value, &w); err != nil {
@@ -87,7 +88,8 @@ func (d *Director) mergeOverrides(overrides []connsync.Override) {
 		if !received.Updated.After(was.At) {
 			continue
 		}
-		w.At, changed = received.Updated, true
+		w.At = received.Updated
+		changed = true
 		if w.Expired(now) {
 			w.Override = w.Cleared()
 		}
@@ -135,7 +137,8 @@ func (d *Director) warnNoSync() {
 // Share registers the callbacks that send two things to other directors: the overrides, and the number of virtual servers
 // without quorum. Call it before Run.
 func (d *Director) Share(overrides func(*connsync.Overrides), unserved func(int)) {
-	d.sendOverrides, d.sendUnserved = overrides, unserved
+	d.sendOverrides = overrides
+	d.sendUnserved = unserved
 }
 
 // shareUnserved publishes the number of virtual servers without quorum, from which other directors judge whether this one

@@ -29,18 +29,22 @@ func (f *fakeSync) together(other *scene)     { f.change(func() { f.other = othe
 func (f *fakeSync) change(edit func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if edit(); f.other != nil && f.last != nil {
+	edit()
+	if f.other != nil && f.last != nil {
 		f.other.director.ReceiveOverrides(f.last.All())
 	}
 }
 
 // twoScenes returns two directors that share overrides. The second one's clock is ahead by the given time.
 func twoScenes(t *testing.T, ahead time.Duration) (a, b *scene, meet func(bool)) {
-	a, b = newScene(t, virtual(1, 11, 12)), newScene(t, virtual(1, 11, 12))
-	a.config.Global.RouterID, b.config.Global.RouterID = "lvs1", "lvs2"
+	a = newScene(t, virtual(1, 11, 12))
+	b = newScene(t, virtual(1, 11, 12))
+	a.config.Global.RouterID = "lvs1"
+	b.config.Global.RouterID = "lvs2"
 	b.now = func() time.Time { return time.Now().Add(ahead) }
 	of := [2]*fakeSync{{}, {}}
-	a.share, b.share = of[0].Say, of[1].Say
+	a.share = of[0].Say
+	b.share = of[1].Say
 	a.run()
 	b.run()
 	meet = func(yes bool) {
@@ -82,7 +86,8 @@ func TestTwoOperators(t *testing.T) {
 				}
 				a.say(out)
 				both("disabled here", taken)
-				if s, err := b.daemon.Snapshot(t.Context()); err != nil || s.VirtualServers[0].Servers[0].Override.Director != "lvs1" {
+				s, err := b.daemon.Snapshot(t.Context())
+				if err != nil || s.VirtualServers[0].Servers[0].Override.Director != "lvs1" {
 					t.Errorf("the override comes from %+v, %v", s.VirtualServers[0].Servers[0].Override, err)
 				}
 				b.say(status.Override{})

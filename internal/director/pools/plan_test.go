@@ -18,7 +18,8 @@ func TestPlan(t *testing.T) {
 	t.Parallel()
 	// persistent turns on persistence for a virtual server.
 	persistent := func(vs config.VirtualServer) config.VirtualServer {
-		vs.Template.Flags, vs.Template.Timeout = lvs.Persistent, 300*time.Second
+		vs.Template.Flags = lvs.Persistent
+		vs.Template.Timeout = 300 * time.Second
 		return vs
 	}
 	for _, c := range []struct {
@@ -40,7 +41,9 @@ func TestPlan(t *testing.T) {
 		}(), []string{"server [198.51.100.11]:tcp:80: check MISC_CHECK is removed"}, 0, 0},
 		{"a scheduler, a quorum, a weight", virtual(1, 11), func() config.VirtualServer {
 			vs := virtual(1, 11)
-			vs.Template.Scheduler, vs.Quorum, vs.RealServers[0].Destination.Weight = "rr", 2, 5
+			vs.Template.Scheduler = "rr"
+			vs.Quorum = 2
+			vs.RealServers[0].Destination.Weight = 5
 			return vs
 		}(), []string{"quorum 1 becomes 2", "scheduler wrr becomes rr", "server [198.51.100.11]:tcp:80: weight 1 becomes 5"}, 0, 0},
 		{
@@ -74,7 +77,8 @@ func TestPlan(t *testing.T) {
 					state, err := s.table.Service(k)
 					state.Destinations = append([]lvs.Destination{}, state.Destinations...)
 					for i := range state.Destinations {
-						state.Destinations[i].ActiveConns, state.Destinations[i].PersistConns = 3, 2
+						state.Destinations[i].ActiveConns = 3
+						state.Destinations[i].PersistConns = 2
 					}
 					return state, err
 				}

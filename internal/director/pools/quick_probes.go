@@ -69,7 +69,8 @@ func (q *quickProbes) showCounters() {
 // startQuickProbes starts a probe for each server with quick_probe, and closes the probes that are left over.
 func (d *Director) startQuickProbes() {
 	q := d.quick
-	byEndpoint, byServer := map[checker.Endpoint]*checker.QuickProbe{}, map[serviceServer]*checker.QuickProbe{}
+	byEndpoint := map[checker.Endpoint]*checker.QuickProbe{}
+	byServer := map[serviceServer]*checker.QuickProbe{}
 	for _, p := range d.pools {
 		p.probes = nil
 		if p.vs.Template.Flags&lvs.QuickProbe == 0 || p.suspended || d.options.Suspects == nil {
@@ -103,7 +104,8 @@ func (d *Director) startQuickProbes() {
 
 // quickProbe returns the running probe of an endpoint, or a new one.
 func (d *Director) quickProbe(to checker.Endpoint, checked bool) *checker.QuickProbe {
-	q, connect := d.quick, d.options.Connect
+	q := d.quick
+	connect := d.options.Connect
 	if running := q.byEndpoint[to]; running != nil {
 		return running
 	}
@@ -115,7 +117,8 @@ func (d *Director) quickProbe(to checker.Endpoint, checked bool) *checker.QuickP
 		outcome, reason := connect(ctx, to, timeout)
 		q.outcomes.WithLabelValues(string(outcome)).Inc()
 		if warns && outcome != checker.Inconclusive {
-			if warns = false; outcome != checker.Accepted {
+			warns = false
+			if outcome != checker.Accepted {
 				d.host.Log.Warn("quick_probe ignores a server until it accepts a connection from the director", "server", to.Addr, "reason", reason)
 			}
 		}

@@ -31,7 +31,8 @@ func probeEndpoint(vs *config.VirtualServer, rs *config.RealServer) (to checker.
 	for i := range rs.Checks {
 		c := &rs.Checks[i]
 		if slices.Contains(tcpChecks, c.Kind) && (!checked || c.Addr == own && to.Addr != own) {
-			to, checked = c.Endpoint, true
+			to = c.Endpoint
+			checked = true
 		}
 	}
 	if to.Addr != own && own.Port() != 0 && (!checked || rs.Destination.Forwarding.Translates()) {

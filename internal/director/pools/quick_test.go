@@ -75,7 +75,8 @@ func TestQuickProbeRemoves(t *testing.T) {
 		var snapshot status.Snapshot
 		s.director.Status().(status.Section)(&snapshot)
 		const why = "quick probe: it is refused"
-		if rs := snapshot.VirtualServers[0].Servers[1]; rs.Alive || rs.Standby || rs.Reason != why || !rs.Since.Equal(time.Now()) {
+		rs := snapshot.VirtualServers[0].Servers[1]
+		if rs.Alive || rs.Standby || rs.Reason != why || !rs.Since.Equal(time.Now()) {
 			t.Errorf("status %+v, want it down since now, for %q", rs, why)
 		}
 		if len(s.reported) != 1 || s.reported[0].Reason != why || s.reported[0].Standby {
@@ -172,7 +173,9 @@ func TestProbeEndpoint(t *testing.T) {
 	} {
 		vs := virtual(1, 11)
 		rs := &vs.RealServers[0]
-		vs.Template.Flags, rs.Destination.Forwarding, rs.Checks = lvs.QuickProbe, row.way, row.checks
+		vs.Template.Flags = lvs.QuickProbe
+		rs.Destination.Forwarding = row.way
+		rs.Checks = row.checks
 		if to, checked := probeEndpoint(&vs, rs); fmt.Sprint(to.Addr, checked) != row.want {
 			t.Errorf("%s: %v %t, want %s", row.name, to.Addr, checked, row.want)
 		}

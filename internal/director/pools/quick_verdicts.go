@@ -49,14 +49,17 @@ func (d *Director) applyQuickProbes(p *poolState, now time.Time) {
 		case !p.verdicts[i].Alive && !removed:
 			continue
 		case failure == checker.Refused:
-			doubt, r.reason = pool.Refuses, reason
+			doubt = pool.Refuses
+			r.reason = reason
 		case failure == checker.Silent && !d.holding.Active(): // the guard suspects this director's own network
-			doubt, r.reason = pool.Silent, reason
+			doubt = pool.Silent
+			r.reason = reason
 		case failure != "" || !removed || d.passedSince(p, i, r.since):
 			continue
 		}
 		p.recovering = p.recovering || doubt == pool.Recovering
-		suspects, removals[p.vs.RealServers[i].Name] = append(suspects, pool.Suspect{Server: i, Doubt: doubt}), r
+		suspects = append(suspects, pool.Suspect{Server: i, Doubt: doubt})
+		removals[p.vs.RealServers[i].Name] = r
 	}
 	since := func(s pool.Suspect) time.Time { return removals[p.vs.RealServers[s.Server].Name].since }
 	slices.SortStableFunc(suspects, func(a, b pool.Suspect) int { return since(a).Compare(since(b)) })
@@ -99,7 +102,8 @@ func (p *poolState) noteReturns(removals map[string]removal, now time.Time) {
 			at = now
 		}
 		if _, is := removals[name]; !is && !at.IsZero() && p.verdicts[i].Alive {
-			returns[name], p.since[i] = at, later(p.since[i], at)
+			returns[name] = at
+			p.since[i] = later(p.since[i], at)
 		}
 	}
 	p.returns = returns

@@ -86,7 +86,8 @@ func (d *Director) guard(now time.Time) (toggled bool) {
 			}
 		}
 	}
-	if toggled = was.Active() != d.holding.Active(); toggled {
+	toggled = was.Active() != d.holding.Active()
+	if toggled {
 		d.emitGuard(d.holding.Active())
 	}
 	return toggled || d.holding.Active()

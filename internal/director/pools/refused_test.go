@@ -35,13 +35,15 @@ func TestRefused(t *testing.T) {
 			{VirtualServer: "[192.0.2.1]:tcp:80", RealServer: "[198.51.100.13]:tcp:80", Reason: refusalReason(refusal{netip.MustParseAddrPort("198.51.100.13:80"), lvs.ErrInvalidDestination})},
 			{VirtualServer: "[192.0.2.3]:tcp:80", Reason: refusalReason(refusal{err: lvs.ErrMemory})},
 		}
-		if diff := cmp.Diff(want, snapshot.LeftOut); diff != "" || snapshot.DataPathError == "" || snapshot.Frozen() {
+		diff := cmp.Diff(want, snapshot.LeftOut)
+		if diff != "" || snapshot.DataPathError == "" || snapshot.Frozen() {
 			t.Errorf("left out, with %q (-want +got):\n%s", snapshot.DataPathError, diff)
 		}
 		s.table.refuses = nil
 		s.sleep(maxRetryDelay + 2*tickInterval)
 		s.wants("when it takes them", "TCP 192.0.2.1:80 wrr: 198.51.100.12:80=1 198.51.100.13:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.12:80=1\nTCP 192.0.2.3:80 wrr:")
-		if snapshot, err = s.daemon.Snapshot(t.Context()); err != nil || snapshot.LeftOut != nil || snapshot.DataPathError != "" {
+		snapshot, err = s.daemon.Snapshot(t.Context())
+		if err != nil || snapshot.LeftOut != nil || snapshot.DataPathError != "" {
 			t.Errorf("when it takes them: left out %v, %q, %v", snapshot.LeftOut, snapshot.DataPathError, err)
 		}
 		s.end()

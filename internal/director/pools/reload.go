@@ -87,14 +87,23 @@ func (d *Director) useConfig(c *config.Config) {
 		}
 	}
 	d.pruneOverrides(d.options.Now(), func(id status.ServerID) bool { return ids[id] })
-	d.pools, d.checkStates, d.unsaved, d.restored = pools, known, true, storedState{}
+	d.pools = pools
+	d.checkStates = known
+	d.unsaved = true
+	d.restored = storedState{}
 }
 
 // inherit copies the state that the same virtual server had before a reload.
 func (p *poolState) inherit(old *poolState) {
-	p.state.Quorum, p.state.Sorry = old.state.Quorum, old.state.Sorry && sameSorryServer(old.vs, p.vs)
-	p.desired, p.applied, p.refused, p.suspended = old.desired, old.applied, old.refused, old.suspended && p.vs.HASuspend
-	p.removals, p.returns, p.filePorts = old.removals, old.returns, old.filePorts
+	p.state.Quorum = old.state.Quorum
+	p.state.Sorry = old.state.Sorry && sameSorryServer(old.vs, p.vs)
+	p.desired = old.desired
+	p.applied = old.applied
+	p.refused = old.refused
+	p.suspended = old.suspended && p.vs.HASuspend
+	p.removals = old.removals
+	p.returns = old.returns
+	p.filePorts = old.filePorts
 	p.state.Probed = old.state.Probed
 	if sameSorryServer(old.vs, p.vs) {
 		p.sorryUntil = old.sorryUntil
@@ -109,7 +118,9 @@ func (p *poolState) inherit(old *poolState) {
 	for i := range p.vs.RealServers {
 		if j, ok := index[p.vs.RealServers[i].Name]; ok {
 			p.state.Servers[i] = old.state.Servers[j]
-			p.rampStart[i], p.undecided[i], p.started[i] = old.rampStart[j], old.undecided[j], old.started[j]
+			p.rampStart[i] = old.rampStart[j]
+			p.undecided[i] = old.undecided[j]
+			p.started[i] = old.started[j]
 		}
 	}
 }

@@ -24,7 +24,8 @@ func TestReloadKeepsDynamicWeight(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			file := func() config.VirtualServer {
 				vs := virtual(1, 11, 12)
-				vs.RealServers[0].Checks[0].Misc.Dynamic, vs.RealServers[1].Checks[0].Misc.Dynamic = true, true
+				vs.RealServers[0].Checks[0].Misc.Dynamic = true
+				vs.RealServers[1].Checks[0].Misc.Dynamic = true
 				return vs
 			}
 			before, after := file(), file()

@@ -27,10 +27,13 @@ func removalEvents(pools []*poolState, c *config.Config) []status.Event {
 	for _, p := range pools {
 		down := status.Event{Level: slog.LevelInfo, State: "DOWN", Reason: removedReason, VirtualServer: p.vs.Name, Origin: status.Origin{Virtual: p.vs, Alive: p.alive()}}
 		for i := range p.vs.RealServers {
-			if rs := &p.vs.RealServers[i]; p.state.Servers[i].Alive && !kept[p.id(i)] {
+			rs := &p.vs.RealServers[i]
+			if p.state.Servers[i].Alive && !kept[p.id(i)] {
 				down.Origin.Alive--
 				e := down
-				e.Kind, e.RealServer, e.Origin.Real = status.KindServer, rs.Name, rs
+				e.Kind = status.KindServer
+				e.RealServer = rs.Name
+				e.Origin.Real = rs
 				e.Message = fmt.Sprintf("Removing service %s from VS %s", rs.Name, p.vs.Name)
 				events = append(events, e)
 			}
@@ -38,12 +41,14 @@ func removalEvents(pools []*poolState, c *config.Config) []status.Event {
 		next := virtuals[p.vs.Name]
 		if p.state.Sorry && (next == nil || !sameSorryServer(p.vs, next)) {
 			e := down
-			e.Kind, e.RealServer = status.KindSorry, p.vs.Sorry.Name
+			e.Kind = status.KindSorry
+			e.RealServer = p.vs.Sorry.Name
 			e.Message = fmt.Sprintf("Removing sorry server %s from VS %s", e.RealServer, p.vs.Name)
 			events = append(events, e)
 		}
 		if p.state.Quorum && next == nil {
-			down.Kind, down.Message = status.KindVirtual, "Removing Virtual Server "+p.vs.Name
+			down.Kind = status.KindVirtual
+			down.Message = "Removing Virtual Server " + p.vs.Name
 			events = append(events, down)
 		}
 	}

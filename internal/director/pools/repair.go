@@ -29,7 +29,8 @@ func (d *Director) repair(now time.Time) {
 		if _, err := d.options.Lookup(p.applied[0].ServiceKey); errors.Is(err, lvs.ErrNoService) {
 			d.emit(slog.LevelWarn, status.Event{Kind: status.KindDataPath, State: "GONE", Message: "Services are missing from the data path: adding them again"})
 			for _, p := range d.pools {
-				p.desired, p.applied = nil, nil
+				p.desired = nil
+				p.applied = nil
 			}
 			d.managed = map[lvs.ServiceKey][]destinationAddr{}
 			d.markAllDirty()

@@ -10,7 +10,8 @@ func (d *Director) resetClients(p *poolState, change pool.Change) {
 	}
 	rs := &p.vs.RealServers[change.Server]
 	for i, key := range p.checks[change.Server] {
-		role, state := rs.Checks[i].Role(), d.checkStates[key]
+		role := rs.Checks[i].Role()
+		state := d.checkStates[key]
 		if role == nil || state.Up || !role.Writer && state.Last.Final {
 			continue
 		}

@@ -24,8 +24,10 @@ func (d *Director) save() {
 		return
 	}
 	text, err := d.marshalState()
-	d.unsaved, d.saver.writing = false, true
-	d.saver.waiting, d.saver.waitingNext = append(d.saver.waiting, d.saver.waitingNext...), nil
+	d.unsaved = false
+	d.saver.writing = true
+	d.saver.waiting = append(d.saver.waiting, d.saver.waitingNext...)
+	d.saver.waitingNext = nil
 	go func() {
 		if err == nil {
 			err = d.options.Store.write(text)
@@ -42,7 +44,8 @@ func (d *Director) finishSave(err error) {
 	case err == nil && d.saveError != nil:
 		d.host.Log.Info("the state file is written again")
 	}
-	d.saver.writing, d.saveError = false, err
+	d.saver.writing = false
+	d.saveError = err
 	d.unsaved = d.unsaved || err != nil
 	for _, w := range d.saver.waiting {
 		close(w)

@@ -120,7 +120,8 @@ func (s *scene) report(server string, up bool) {
 		found = true
 		state := checker.State{Up: up, HasRun: true, Since: time.Now(), Last: checker.Result{At: time.Now(), OK: up}}
 		if !up {
-			state.Failures, state.Last.Reason = 1, "connection refused"
+			state.Failures = 1
+			state.Last.Reason = "connection refused"
 		}
 		s.director.report(checker.Report{Key: key, State: state, Changed: true})
 	}

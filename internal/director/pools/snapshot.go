@@ -14,9 +14,12 @@ func (d *Director) Status() (section any) {
 }
 
 func (d *Director) section() status.Section {
-	holding, checks, leftOut := d.holding.Active(), len(d.byCheck), d.invalidEntries()
+	holding := d.holding.Active()
+	checks := len(d.byCheck)
+	leftOut := d.invalidEntries()
 	var pathError, stateFileError string
-	if refused := d.leftOut(); d.dataPathErr != nil {
+	refused := d.leftOut()
+	if d.dataPathErr != nil {
 		pathError = d.dataPathErr.Error()
 	} else if len(refused) > 0 {
 		pathError = refused[0].String()
@@ -32,9 +35,12 @@ func (d *Director) section() status.Section {
 	}
 	d.dateFailures(virtuals)
 	return func(s *status.Snapshot) {
-		s.VirtualServers, s.LeftOut = virtuals, leftOut
-		s.Holding, s.ChecksRun = holding, checks
-		s.DataPathError, s.StateFileError = pathError, stateFileError
+		s.VirtualServers = virtuals
+		s.LeftOut = leftOut
+		s.Holding = holding
+		s.ChecksRun = checks
+		s.DataPathError = pathError
+		s.StateFileError = stateFileError
 	}
 }
 

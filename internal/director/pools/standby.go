@@ -59,7 +59,8 @@ func (d *Director) dateFailures(virtuals []status.VirtualStatus) {
 			if rs.Standby {
 				seen[id] = d.options.Now()
 			} else if at, stoodBy := d.stoodBy[id]; stoodBy && !rs.Alive {
-				seen[id], rs.Since = at, later(rs.Since, at)
+				seen[id] = at
+				rs.Since = later(rs.Since, at)
 			}
 		}
 	}

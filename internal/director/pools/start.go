@@ -25,7 +25,8 @@ func (d *Director) start(c *config.Config) {
 	}
 	if err != nil { // don't overwrite a file that we can't read
 		d.host.Log.Error("can't read the state file: this director will not save its state", "error", err)
-		d.options.Store.writeErr, d.saveError = err, err
+		d.options.Store.writeErr = err
+		d.saveError = err
 	}
 	stored.renameOverrides(c)
 	d.restore(stored)

@@ -79,7 +79,8 @@ func (s Store) dropStale(k storedState) storedState {
 func (s Store) open(path string) (k storedState, found bool, warnings []string, err error) {
 	k, err = readStateFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		if k, err = readStateFile(path + previousSuffix); err == nil {
+		k, err = readStateFile(path + previousSuffix)
+		if err == nil {
 			return k, true, []string{path + " is missing: using the previous state file"}, nil
 		}
 		return storedState{}, false, nil, nil
@@ -95,7 +96,8 @@ func (s Store) open(path string) (k storedState, found bool, warnings []string, 
 	if newer := (*newerVersionError)(nil); errors.As(err, &newer) && newer.readable {
 		return k, true, []string{what + "its overrides stay in force"}, nil
 	}
-	if k, err = readStateFile(path + previousSuffix); err == nil {
+	k, err = readStateFile(path + previousSuffix)
+	if err == nil {
 		return k, true, []string{what + "using the previous one"}, nil
 	}
 	return storedState{}, false, []string{what + "there is no previous one"}, nil
@@ -138,7 +140,8 @@ func readStateFile(path string) (k storedState, err error) {
 func moveAside(path string) (aside string, err error) {
 	for n := 1; ; n++ {
 		aside = fmt.Sprintf("%s.aside-%d", path, n)
-		if err = os.Link(path, aside); !errors.Is(err, fs.ErrExist) {
+		err = os.Link(path, aside)
+		if !errors.Is(err, fs.ErrExist) {
 			break
 		}
 	}

@@ -57,7 +57,10 @@ func (s Store) findLegacy(served map[string]bool) (path string, warnings []strin
 		case n == most && k.Boot == boot:
 			best = append(best, p)
 		case n > most || info.ModTime().After(at):
-			best, boot, at, most = []string{p}, k.Boot, info.ModTime(), n
+			best = []string{p}
+			boot = k.Boot
+			at = info.ModTime()
+			most = n
 		}
 	}
 	slices.SortFunc(best, func(a, b string) int { return int(cookieIn(a)) - int(cookieIn(b)) })

@@ -91,7 +91,8 @@ func TestLaterFields(t *testing.T) {
 			must.NoError(t, err)
 			must.NoError(t, json.Unmarshal(text, &all))
 			change(all)
-			if text, err = json.Marshal(all); err == nil {
+			text, err = json.Marshal(all)
+			if err == nil {
 				err = os.WriteFile(s.store.Path, text, 0o600)
 			}
 			must.NoError(t, err)

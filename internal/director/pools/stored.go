@@ -118,7 +118,8 @@ func (d *Director) marshalState() ([]byte, error) {
 // restore loads the previous director's state. The first configuration then inherits from it, as it would from the old one
 // in a reload.
 func (d *Director) restore(k storedState) {
-	d.restored, d.unknown = k, k.unknown
+	d.restored = k
+	d.unknown = k.unknown
 	for _, list := range [][]storedOverride{k.Overrides, k.Cleared} {
 		for _, w := range list {
 			d.overrides[w.ServerID] = overrideEntry{w.Override, w.unknown}
@@ -144,7 +145,8 @@ func (p *poolState) inheritStored(k *storedState) {
 	if !ok {
 		return
 	}
-	p.state.Quorum, p.state.Sorry = state.Quorum, state.Sorry && p.vs.Sorry != nil
+	p.state.Quorum = state.Quorum
+	p.state.Sorry = state.Sorry && p.vs.Sorry != nil
 	standing := map[string]pool.ServerState{}
 	for i, name := range k.Servers[p.vs.Name] {
 		if i < len(state.Servers) {
@@ -170,7 +172,9 @@ func Clear(s Store, open func() (Table, error)) (int, error) {
 	if err := removeAll(open, gone); err != nil {
 		return 0, err
 	}
-	k.Managed, k.Pools, k.Servers = nil, nil, nil
+	k.Managed = nil
+	k.Pools = nil
+	k.Servers = nil
 	text, err := json.Marshal(k)
 	if err != nil {
 		return len(gone), err

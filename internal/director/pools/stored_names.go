@@ -27,7 +27,8 @@ func (k *storedState) renameOverrides(c *config.Config) {
 		known[w.ServerID] = true
 	}
 	for i, w := range k.Overrides {
-		if to := names[w.ServerID]; len(to) == 1 && !known[status.ServerID{VirtualServer: to[0], RealServer: w.RealServer}] {
+		to := names[w.ServerID]
+		if len(to) == 1 && !known[status.ServerID{VirtualServer: to[0], RealServer: w.RealServer}] {
 			k.Overrides[i].VirtualServer = to[0]
 		}
 	}

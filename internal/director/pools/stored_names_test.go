@@ -18,7 +18,8 @@ func TestStoredNameInGBK(t *testing.T) {
 		"real_server 198.51.100.11 80 { }\nreal_server 198.51.100.12 80 { }\n}"
 	const state = `{"version":1,"overrides":[{"virtual_server":"[\ufffd\ufffd]:tcp","real_server":"[198.51.100.11]:tcp:80","weight":7}]}`
 	synctest.Test(t, func(t *testing.T) {
-		s, file := newScene(t), filepath.Join(t.TempDir(), "keepalived.conf")
+		s := newScene(t)
+		file := filepath.Join(t.TempDir(), "keepalived.conf")
 		err := errors.Join(os.WriteFile(file, []byte(text), 0o600), os.WriteFile(s.store.Path, []byte(state), 0o600))
 		if err == nil {
 			s.config, _, err = config.Load(file, config.Options{})

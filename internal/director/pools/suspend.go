@@ -41,10 +41,12 @@ func (d *Director) updateSuspended() (changed bool) {
 			}
 		}
 		if suspended := !hasLocalVIP(p.vs, here); suspended != p.suspended {
-			p.suspended, changed = suspended, true
+			p.suspended = suspended
+			changed = true
 			e := status.Event{Kind: status.KindCheck, VirtualServer: p.vs.Name, State: "RESUMED", Message: "Activating the checks of VS " + p.vs.Name + ": its address is here"}
 			if suspended {
-				e.State, e.Message = "SUSPENDED", "Suspending the checks of VS "+p.vs.Name+": none of its addresses is on this host"
+				e.State = "SUSPENDED"
+				e.Message = "Suspending the checks of VS " + p.vs.Name + ": none of its addresses is on this host"
 			}
 			d.emit(slog.LevelInfo, e)
 		}

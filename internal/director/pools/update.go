@@ -115,7 +115,8 @@ func (c *update) commit(desired []lvs.ServiceState, gone map[lvs.ServiceKey][]de
 			c.refused[key] = refused[i]
 		}
 		if is[i].ServiceKey == key { // otherwise the service was refused
-			c.applied[key], c.managed[key] = is[i], addresses(is[i].Destinations)
+			c.applied[key] = is[i]
+			c.managed[key] = addresses(is[i].Destinations)
 		}
 	}
 	return false, nil
@@ -150,18 +151,23 @@ func (c *update) putService(want *lvs.ServiceState) (is lvs.ServiceState, refuse
 	is.Service = want.Service
 	switch {
 	case isNoService(err):
-		if err = t.AddService(want.Service); isRefusal(err) {
+		err = t.AddService(want.Service)
+		if isRefusal(err) {
 			return lvs.ServiceState{}, []refusal{{err: err}}, nil
 		}
 	case err == nil && !sameService(&actual.Service, &want.Service):
-		if err = t.EditService(want.Service); isRefusal(err) {
-			is.Service, refused, err = actual.Service, []refusal{{err: err}}, nil
+		err = t.EditService(want.Service)
+		if isRefusal(err) {
+			is.Service = actual.Service
+			refused = []refusal{{err: err}}
+			err = nil
 		}
 	}
 	if err != nil {
 		return is, nil, err
 	}
-	listed, obsolete := byAddress(actual.Destinations), setOf(c.before[want.ServiceKey])
+	listed := byAddress(actual.Destinations)
+	obsolete := setOf(c.before[want.ServiceKey])
 	for _, d := range want.Destinations {
 		delete(obsolete, d.Addr)
 	}
@@ -183,7 +189,8 @@ func (c *update) putService(want *lvs.ServiceState) (is lvs.ServiceState, refuse
 
 		server, err := putServer(t, want.ServiceKey, listed[d.Addr], d)
 		if isRefusal(err) {
-			refused, err = append(refused, refusal{d.Addr, err}), nil
+			refused = append(refused, refusal{d.Addr, err})
+			err = nil
 		}
 		if err != nil {
 			return is, nil, fmt.Errorf("server %s: %w", d.Addr, err)

@@ -28,7 +28,8 @@ func maxWait(v *config.VirtualServer) (longest time.Duration) {
 func (p *poolState) updateWait(now time.Time) {
 	limit := maxWait(p.vs)
 	if limit == 0 || slices.ContainsFunc(p.verdicts, func(v pool.Verdict) bool { return v.Alive && !v.Holds }) {
-		p.waits, p.waitingSince = false, time.Time{}
+		p.waits = false
+		p.waitingSince = time.Time{}
 		return
 	}
 	if p.waitingSince.IsZero() {

@@ -19,8 +19,11 @@ func databases(role checker.Role) config.VirtualServer {
 	for i := range vs.RealServers {
 		rs := &vs.RealServers[i]
 		c := &rs.Checks[0]
-		c.Kind, c.Misc, c.Dialog = checker.KindDialog, nil, &checker.Dialog{Protocol: "mysql", Role: &role}
-		c.StartDown, rs.Inhibit = true, true
+		c.Kind = checker.KindDialog
+		c.Misc = nil
+		c.Dialog = &checker.Dialog{Protocol: "mysql", Role: &role}
+		c.StartDown = true
+		rs.Inhibit = true
 	}
 	return vs
 }

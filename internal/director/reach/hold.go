@@ -25,17 +25,22 @@ type hold struct {
 func (h *hold) update(now time.Time, u *unit, o *status.Outage, master bool) {
 	wait := settleTime + min(u.lag, longestLag)
 	if o == nil {
-		if h.ended = true; master || h.outage != nil && !h.outage.GivesWay || now.Sub(h.failedAt) >= wait {
+		h.ended = true
+		if master || h.outage != nil && !h.outage.GivesWay || now.Sub(h.failedAt) >= wait {
 			h.outage = nil
 		}
 		return
 	}
-	if o.Since = now; h.outage != nil {
-		o.Since, o.GivesWay = h.outage.Since, h.outage.GivesWay
+	o.Since = now
+	if h.outage != nil {
+		o.Since = h.outage.Since
+		o.GivesWay = h.outage.GivesWay
 	}
 	if o.Link.Interface != "" {
 		wait = settleTime
 	}
 	o.GivesWay = len(u.instances) > 0 && (o.GivesWay || !master || now.Sub(o.Since) >= wait)
-	h.outage, h.failedAt, h.ended = o, now, false
+	h.outage = o
+	h.failedAt = now
+	h.ended = false
 }

@@ -33,10 +33,12 @@ func checksOf(rs *status.ServerStatus) finding {
 // poolChecks returns what the checks say about a pool. It fails if failed checks have cost it the quorum, or if at least half
 // of its servers are in it only because of the mass failure guard.
 func poolChecks(v *status.VirtualStatus) finding {
-	count, kept := map[finding]int{}, 0
+	count := map[finding]int{}
+	kept := 0
 	for i := range v.Servers {
 		found := checksOf(&v.Servers[i])
-		if count[found]++; found == fails && v.Servers[i].Alive {
+		count[found]++
+		if found == fails && v.Servers[i].Alive {
 			kept++
 		}
 	}
@@ -69,7 +71,8 @@ func deadLinkOf(v *status.VirtualStatus, s service, paths *paths) (link status.D
 // judge returns a unit's outage, or nil. It has one if a dead link cuts off one of its pools, or if all pools with checks
 // fail. One pool that fails by its checks is not enough: it likely fails on all directors, and would hide a later outage.
 func (u *unit) judge(pools map[string]*status.VirtualStatus, paths *paths) *status.Outage {
-	o, works := &status.Outage{Instances: u.instances, VIP: u.vip}, false
+	o := &status.Outage{Instances: u.instances, VIP: u.vip}
+	works := false
 	for _, s := range u.services {
 		v := pools[s.name]
 		if v == nil { // a reload is under way
@@ -77,11 +80,13 @@ func (u *unit) judge(pools map[string]*status.VirtualStatus, paths *paths) *stat
 		}
 		found := poolChecks(v)
 		if link := deadLinkOf(v, s, paths); link.Interface != "" {
-			o.Link, found = link, fails
+			o.Link = link
+			found = fails
 		} else if s.suspends {
 			found = unchecked
 		}
-		if works = works || found == passes || found == pending; found == fails {
+		works = works || found == passes || found == pending
+		if found == fails {
 			o.Services = append(o.Services, s.name)
 		}
 	}

@@ -16,12 +16,14 @@ import (
 func poolOf(name, letters string) *status.VirtualStatus {
 	v := &status.VirtualStatus{Name: name, Quorum: !strings.HasSuffix(letters, "!")}
 	for _, letter := range strings.TrimSuffix(letters, "!") {
-		up, down := []status.CheckStatus{{Up: true}}, []status.CheckStatus{{Up: true}, {}}
+		up := []status.CheckStatus{{Up: true}}
+		down := []status.CheckStatus{{Up: true}, {}}
 		rs := map[string]status.ServerStatus{
 			"p": {Alive: true, Checks: up}, "f": {Checks: down, Reason: "timeout"}, "k": {Alive: true, Checks: down, Reason: "timeout"},
 			"w": {Checks: down}, "s": {Checks: down, Reason: "a replica", Standby: true}, "u": {Alive: true},
 		}[strings.ToLower(string(letter))]
-		if rs.Address = netip.MustParseAddrPort("192.0.2.11:80"); letter < 'a' {
+		rs.Address = netip.MustParseAddrPort("192.0.2.11:80")
+		if letter < 'a' {
 			rs.Address = netip.MustParseAddrPort("198.51.100.11:80")
 		}
 		v.Servers = append(v.Servers, rs)
@@ -62,10 +64,13 @@ func TestJudge(t *testing.T) {
 		"ha_suspend":                  {pools: "ff!", suspends: true},
 		"ha_suspend and a dead link":  {pools: "PP", suspends: true, want: "[0]" + link},
 	} {
-		u, pools, p := unit{services: []service{{name: "removed"}}}, map[string]*status.VirtualStatus{}, &paths{}
+		u := unit{services: []service{{name: "removed"}}}
+		pools := map[string]*status.VirtualStatus{}
+		p := &paths{}
 		for i, letters := range strings.Fields(row.pools) {
 			s := service{fmt.Sprint(i), row.suspends}
-			u.services, pools[s.name] = append(u.services, s), poolOf(s.name, letters)
+			u.services = append(u.services, s)
+			pools[s.name] = poolOf(s.name, letters)
 		}
 		p.begin(twoLinks(status.LinkNoCarrier))
 		got := ""
@@ -80,7 +85,9 @@ func TestJudge(t *testing.T) {
 
 func TestLinkSetDownCutsOffAllServers(t *testing.T) {
 	t.Parallel()
-	u, v, p := unit{services: []service{{}}}, poolOf("", "UU"), &paths{}
+	u := unit{services: []service{{}}}
+	v := poolOf("", "UU")
+	p := &paths{}
 	v.Servers[1].Address = netip.MustParseAddrPort("198.51.100.12:80")
 	down := twoLinks(status.LinkDown)
 	down.routeTo = func(netip.Addr) route { return route{link: "eth0"} }
@@ -95,7 +102,8 @@ func TestLinkSetDownCutsOffAllServers(t *testing.T) {
 func TestPathsRemember(t *testing.T) {
 	t.Parallel()
 	var p paths
-	inner, fallback := route{"eth1", true}, route{link: "eth0"}
+	inner := route{"eth1", true}
+	fallback := route{link: "eth0"}
 	for _, step := range []struct {
 		name            string
 		eth1            status.LinkState
@@ -116,7 +124,8 @@ func TestPathsRemember(t *testing.T) {
 		{name: "the network has moved", eth1: status.LinkDown, route: route{"eth0", true}},
 	} {
 		n := twoLinks(step.eth1)
-		if n.routeTo = func(netip.Addr) route { return step.route }; step.eth1 == status.LinkGone {
+		n.routeTo = func(netip.Addr) route { return step.route }
+		if step.eth1 == status.LinkGone {
 			delete(n.links, "eth1")
 		}
 		if step.reload {
@@ -133,7 +142,8 @@ func TestReadNetwork(t *testing.T) {
 	t.Parallel()
 	n, err := readNetwork()
 	must.NoError(t, err)
-	if r := n.routeTo(netip.MustParseAddr("127.0.0.1")); r != (route{"lo", true}) || n.ifDead("lo").Interface != "" {
+	r := n.routeTo(netip.MustParseAddr("127.0.0.1"))
+	if r != (route{"lo", true}) || n.ifDead("lo").Interface != "" {
 		t.Errorf("the route to 127.0.0.1 is %+v, and the links are %v", r, n.links)
 	}
 	if stateOf(0) != status.LinkDown || stateOf(net.FlagUp) != status.LinkNoCarrier {

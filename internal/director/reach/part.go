@@ -81,12 +81,14 @@ const restFactor = 10
 func (p *Part) Run(ctx context.Context) (err error) {
 	var links *rtnl.Watcher
 	defer func() {
-		if links.Close(); ctx.Err() == nil {
+		links.Close()
+		if ctx.Err() == nil {
 			p.publish(nil)
 		}
 	}()
 	for ctx.Err() == nil {
-		began, units := time.Now(), *p.units.Load()
+		began := time.Now()
+		units := *p.units.Load()
 		if len(units) == 0 {
 			links.Close()
 			links = nil
@@ -131,11 +133,13 @@ func (p *Part) round(now time.Time, units []unit) error {
 	pools, masters := p.readSources()
 	holds := map[string]*hold{}
 	for i := range units {
-		u, h := &units[i], p.holds[units[i].name]
+		u := &units[i]
+		h := p.holds[units[i].name]
 		if h == nil {
 			h = &hold{}
 		}
-		if h.update(now, u, u.judge(pools, &p.paths), masters[u.name]); h.outage != nil {
+		h.update(now, u, u.judge(pools, &p.paths), masters[u.name])
+		if h.outage != nil {
 			holds[u.name] = h
 		}
 	}
@@ -152,7 +156,8 @@ func (p *Part) readSources() (pools map[string]*status.VirtualStatus, masters ma
 			fill(&s)
 		}
 	}
-	pools, masters = map[string]*status.VirtualStatus{}, map[string]bool{}
+	pools = map[string]*status.VirtualStatus{}
+	masters = map[string]bool{}
 	for i := range s.VirtualServers {
 		pools[s.VirtualServers[i].Name] = &s.VirtualServers[i]
 	}
@@ -177,7 +182,8 @@ func (p *Part) publish(units []unit) {
 			}
 		}
 	}
-	if p.outages.Store(&outages); !maps.Equal(cutOff, p.cutOff) {
+	p.outages.Store(&outages)
+	if !maps.Equal(cutOff, p.cutOff) {
 		p.cutOff = cutOff
 		p.options.SetCutOff(cutOff)
 	}

@@ -54,14 +54,17 @@ func TestWhenItGivesWay(t *testing.T) {
 		"a BACKUP that has to take over":        {"cccc........", "BBMMBBMMMMMM", "xxxxxx......"},
 		"a MASTER that was replaced in time":    {"cc..........", "MMBBBBBBBBBB", "............"},
 	} {
-		d, got, began := newDirector(t), "", time.Now()
+		d := newDirector(t)
+		got := ""
+		began := time.Now()
 		for i, fault := range row.faults {
 			d.servers = map[rune]string{'.': "PP", 'l': "PP", 'c': "FF!"}[fault]
 			d.eth1 = map[rune]status.LinkState{'l': status.LinkNoCarrier}[fault]
 			d.state = map[byte]string{'M': "MASTER", 'B': "BACKUP"}[row.states[i]]
 			must.NoError(t, d.round(began.Add(time.Duration(i)*time.Second), *d.units.Load()))
 			got += map[bool]string{false: ".", true: "x"}[d.givesWay]
-			if shown := d.shown(); (len(shown) > 0) != (fault != '.') || len(shown) > 0 && shown[0].GivesWay != d.givesWay {
+			shown := d.shown()
+			if (len(shown) > 0) != (fault != '.') || len(shown) > 0 && shown[0].GivesWay != d.givesWay {
 				t.Errorf("%s: second %d shows %+v", name, i, shown)
 			}
 		}
@@ -73,11 +76,14 @@ func TestWhenItGivesWay(t *testing.T) {
 
 func TestWaitIsLimited(t *testing.T) {
 	t.Parallel()
-	vrrp, bgp, began := &unit{instances: []string{"VI_1"}, lag: time.Hour}, &unit{}, time.Now()
+	vrrp := &unit{instances: []string{"VI_1"}, lag: time.Hour}
+	bgp := &unit{}
+	began := time.Now()
 	for _, u := range []*unit{vrrp, bgp} {
 		var h hold
 		for _, second := range []time.Duration{0, 16, 17} {
-			if h.update(began.Add(second*time.Second), u, &status.Outage{}, true); h.outage.GivesWay != (u == vrrp && second == 17) {
+			h.update(began.Add(second*time.Second), u, &status.Outage{}, true)
+			if h.outage.GivesWay != (u == vrrp && second == 17) {
 				t.Errorf("%v after %d s: %+v", u.instances, second, h.outage)
 			}
 		}
@@ -87,7 +93,8 @@ func TestWaitIsLimited(t *testing.T) {
 func TestReloadWithoutFullNAT(t *testing.T) {
 	t.Parallel()
 	d := newDirector(t)
-	d.servers, d.state = "FF!", "BACKUP"
+	d.servers = "FF!"
+	d.state = "BACKUP"
 	must.NoError(t, d.round(time.Now(), *d.units.Load()))
 	d.Set(load(t, instance(1)))
 	must.NoError(t, d.round(time.Now(), *d.units.Load()))
@@ -107,15 +114,18 @@ func TestEventsThatWake(t *testing.T) {
 	if !wakes(status.KindCheck, "DOWN") || wakes(status.KindCheck, "FAILED") || wakes(status.KindWeight, "1") {
 		t.Error("want a wake-up only for a check that changes")
 	}
-	if d.Set(load(t, instance(1))); wakes(status.KindCheck, "DOWN") {
+	d.Set(load(t, instance(1)))
+	if wakes(status.KindCheck, "DOWN") {
 		t.Error("an unused part wakes")
 	}
 }
 
 func TestFailedPartGivesNoWay(t *testing.T) {
 	t.Parallel()
-	d, broken := newDirector(t), errors.New("broken")
-	d.servers, d.state = "FF!", "BACKUP"
+	d := newDirector(t)
+	broken := errors.New("broken")
+	d.servers = "FF!"
+	d.state = "BACKUP"
 	d.readNetwork = func() (network, error) {
 		if d.givesWay {
 			return network{}, broken

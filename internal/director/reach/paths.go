@@ -32,16 +32,20 @@ type paths struct {
 
 // begin starts a round of calls to deadLink. Servers that the last round has not asked about are forgotten.
 func (p *paths) begin(n network) {
-	p.network, p.before, p.now = n, p.now, map[netip.Addr]string{}
+	p.network = n
+	p.before = p.now
+	p.now = map[netip.Addr]string{}
 }
 
 // deadLink returns the link to a server if that is dead, and else the zero value. If the route has left a dead link for a
 // gateway, such as the default one, the server counts as reached only while it passes its checks.
 func (p *paths) deadLink(server netip.Addr, passing bool) status.DeadLink {
-	r, was := p.routeTo(server), p.before[server]
+	r := p.routeTo(server)
+	was := p.before[server]
 	p.now[server] = cmp.Or(r.link, was)
 	if lost := p.ifDead(was); lost.Interface != "" && !r.direct {
-		if p.now[server] = was; !passing || r.link == "" {
+		p.now[server] = was
+		if !passing || r.link == "" {
 			return lost
 		}
 	}
@@ -74,10 +78,12 @@ func readNetwork() (network, error) {
 	if err != nil {
 		return network{}, fmt.Errorf("list interfaces: %w", err)
 	}
-	links, names := map[string]status.LinkState{}, map[int]string{}
+	links := map[string]status.LinkState{}
+	names := map[int]string{}
 	for _, link := range all {
 		a := link.Attrs()
-		links[a.Name], names[a.Index] = stateOf(a.Flags), a.Name
+		links[a.Name] = stateOf(a.Flags)
+		names[a.Index] = a.Name
 	}
 	routes := map[netip.Addr]route{} // pools share servers
 	return network{links, func(server netip.Addr) route {

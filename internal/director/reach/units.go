@@ -40,11 +40,13 @@ func unitsOf(c *config.Config) (units []unit) {
 	if !slices.ContainsFunc(c.VirtualServers, func(v config.VirtualServer) bool { return uses(&v, lvs.FullNAT) }) {
 		return units
 	}
-	s, seen := siteOf(c), map[string]bool{}
+	s := siteOf(c)
+	seen := map[string]bool{}
 	for i := range c.VRRP.Instances {
 		members := s.groupOf(c.VRRP.Instances[i].Name)
 		if u := s.unitOf(members); !seen[u.name] && len(u.services) > 0 {
-			seen[u.name], units = true, append(units, u)
+			seen[u.name] = true
+			units = append(units, u)
 		}
 	}
 	return units
@@ -92,7 +94,8 @@ func (s *site) unitOf(members []string) unit {
 	for _, member := range members {
 		for _, v := range s.served[member] {
 			if uses(v, lvs.FullNAT) && !slices.Contains(u.services, service{v.Name, v.HASuspend}) {
-				u.services, u.lag = append(u.services, service{v.Name, v.HASuspend}), max(u.lag, longestInterval(v))
+				u.services = append(u.services, service{v.Name, v.HASuspend})
+				u.lag = max(u.lag, longestInterval(v))
 			}
 			for _, name := range s.returnPath(v) {
 				if !slices.Contains(u.instances, name) {

@@ -28,7 +28,8 @@ func load(t *testing.T, text string) *config.Config {
 func TestUnits(t *testing.T) {
 	t.Parallel()
 	const web = "[{[192.0.2.1]:tcp:80 false}]"
-	three, fullNAT := instance(1)+instance(2)+instance(3), virtual("192.0.2.1 80", "FNAT", "")
+	three := instance(1) + instance(2) + instance(3)
+	fullNAT := virtual("192.0.2.1 80", "FNAT", "")
 	for name, row := range map[string]struct {
 		file string
 		want []string

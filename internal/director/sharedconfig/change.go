@@ -65,7 +65,10 @@ func (w *worker) change(ctx context.Context, from *view, next *revision, operati
 		if r.Proposal == nil || r.Proposal.ID != next.ID {
 			return errOvertaken
 		}
-		r.Previous, r.Current, r.Proposal, r.Applying = new(r.Current), *next, nil, true
+		r.Previous = new(r.Current)
+		r.Current = *next
+		r.Proposal = nil
+		r.Applying = true
 		r.log(w.id, &next.origin, operation, what)
 		return nil
 	})

@@ -50,7 +50,8 @@ func (f *follower) follow(ctx context.Context, r *record) (state string, _ error
 	if err = cmp.Or(err, f.checkID(v)); err != nil {
 		return refused, err
 	}
-	p, same := f.progress, file.Text == string(v.Text)
+	p := f.progress
+	same := file.Text == string(v.Text)
 	if p.Now.ID == v.ID && p.Stage == trial {
 		switch {
 		case r.unconfirmed() && file.Trial == nil:
@@ -79,7 +80,8 @@ func (f *follower) follow(ctx context.Context, r *record) (state string, _ error
 
 // checkID returns an error if the director was renamed, so that it skips the revision's lines for it.
 func (f *follower) checkID(v *revision) error {
-	was, is := v.Directors[f.machine], syntax.HostID(f.editor.Loader.ID)
+	was := v.Directors[f.machine]
+	is := syntax.HostID(f.editor.Loader.ID)
 	if was != is && (bytes.Contains(v.Text, []byte("@"+was)) || bytes.Contains(v.Text, []byte("@^"+was))) {
 		return fmt.Errorf("its ID for @ lines has changed from %s to %s: start it with -i %[1]s", was, is)
 	}
@@ -105,7 +107,9 @@ func (f *follower) adopt(ctx context.Context, r *record, old string, role contro
 		return refused, f.failed.err
 	}
 	if err := f.replace(ctx, r, old, role, &r.Current.origin); err != nil {
-		f.failed.revision, f.failed.at, f.failed.err = r.Current.ID, time.Now(), err
+		f.failed.revision = r.Current.ID
+		f.failed.at = time.Now()
+		f.failed.err = err
 		return refused, err
 	}
 	return inForce, nil
@@ -121,12 +125,14 @@ func (f *follower) replace(ctx context.Context, r *record, old string, role cont
 	}
 	was, p := f.progress, f.progress
 	if p.Now.ID != v.ID {
-		p.Before, p.BeforeText = p.Now, []byte(old)
+		p.Before = p.Now
+		p.BeforeText = []byte(old)
 		if was.Stage != "" && old == string(was.BeforeText) {
 			p.Before = was.Before
 		}
 	}
-	p.Now, p.Stage = mark{v.ID, v.Number, digest(a.Text)}, writing
+	p.Now = mark{v.ID, v.Number, digest(a.Text)}
+	p.Stage = writing
 	if r.unconfirmed() {
 		a.Within, p.Stage = v.Within, trial // saved first: a text that crashes the director is tried only once
 	}

@@ -94,13 +94,16 @@ func (r *record) logged() int {
 }
 
 func (r *record) propose(v *revision) {
-	r.Proposal, r.Key = v, make([]byte, 32)
+	r.Proposal = v
+	r.Key = make([]byte, 32)
 	rand.Read(r.Key)
 }
 
 func (r *record) rollBack(machine string, o *origin) {
 	r.Undone = undone{r.Current.ID, *o}
-	r.Current, r.Previous, r.Applying = *r.Previous, nil, false
+	r.Current = *r.Previous
+	r.Previous = nil
+	r.Applying = false
 	r.log(machine, o, "rollbackConfig", "rolled back the shared configuration")
 }
 

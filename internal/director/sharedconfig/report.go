@@ -137,7 +137,10 @@ func (p *publisher) publish(ctx context.Context, r *report, key []byte, stored i
 	_, err = p.session.Store().Commit(ctx, store.Txn{Put: map[string][]byte{name: p.session.Sign(name, data)}, Lease: p.lease.ID()})
 	switch {
 	case err == nil:
-		p.serial, p.sent, p.at, p.key = e.Serial, *r, time.Now(), key
+		p.serial = e.Serial
+		p.sent = *r
+		p.at = time.Now()
+		p.key = key
 	case errors.Is(err, store.ErrLeaseLost):
 		p.lease.Detach()
 		p.lease = nil

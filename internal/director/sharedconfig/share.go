@@ -40,9 +40,12 @@ func (p *Part) share(ctx context.Context, in ShareRequest) (*ShareResult, error)
 	if err != nil {
 		return nil, err
 	}
-	by, result, what := control.CallerOf(ctx), &ShareResult{}, "shared an edit of the configuration"
+	by := control.CallerOf(ctx)
+	result := &ShareResult{}
+	what := "shared an edit of the configuration"
 	next := w.successor(v, by, file.Text)
-	if result.Edit = v.Current.has(w.id) && !w.file.untouched(&v.Current, file.Text); result.Edit {
+	result.Edit = v.Current.has(w.id) && !w.file.untouched(&v.Current, file.Text)
+	if result.Edit {
 		next.Replaces = map[string]string{w.id: digest(file.Text)}
 	} else {
 		if result.Merged, err = w.merge(ctx, v, next); err != nil {
@@ -56,7 +59,8 @@ func (p *Part) share(ctx context.Context, in ShareRequest) (*ShareResult, error)
 		what = "found nothing new to share"
 	case in.DryRun:
 		what = "tried whether the configuration can be shared"
-		if _, err = w.ask(ctx, v, next); err == nil {
+		_, err = w.ask(ctx, v, next)
+		if err == nil {
 			w.drop(ctx, next)
 		}
 	default:
@@ -84,8 +88,10 @@ func (w *worker) merge(ctx context.Context, v *view, next *revision) (names []st
 		return nil, err
 	}
 	w.drop(ctx, collect)
-	text, all := string(v.Current.Text), directors(w.session)
-	next.Directors, next.Replaces = map[string]string{}, map[string]string{}
+	text := string(v.Current.Text)
+	all := directors(w.session)
+	next.Directors = map[string]string{}
+	next.Replaces = map[string]string{}
 	maps.Copy(next.Directors, v.Current.Directors)
 	if i := slices.IndexFunc(all, w.isSelf); i > 0 { // this director's layout wins
 		all[0], all[i] = all[i], all[0]
@@ -96,7 +102,8 @@ func (w *worker) merge(ctx context.Context, v *view, next *revision) (names []st
 			continue
 		}
 		ids := slices.Sorted(maps.Values(next.Directors))
-		base, own := input.Text(text), input.Text(string(a.Text))
+		base := input.Text(text)
+		own := input.Text(string(a.Text))
 		switch {
 		case len(ids) == 0:
 			text = own
@@ -107,7 +114,9 @@ func (w *worker) merge(ctx context.Context, v *view, next *revision) (names []st
 		default:
 			text = syntax.Merge(base, slices.Compact(ids), own, a.ID)
 		}
-		next.Directors[m.ID], next.Replaces[m.ID], names = a.ID, digest(string(a.Text)), append(names, m.Name)
+		next.Directors[m.ID] = a.ID
+		next.Replaces[m.ID] = digest(string(a.Text))
+		names = append(names, m.Name)
 	}
 	next.Text = []byte(text)
 	return names, nil

@@ -21,7 +21,8 @@ func TestSharingIsOptIn(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		a, b := addDirector(t, c, "lb1"), addDirector(t, c, "lb2")
+		a := addDirector(t, c, "lb1")
+		b := addDirector(t, c, "lb2")
 		a.shows("own own")
 		must.NoError(t, second(a.apply(alice, "rr", "wlc", 0)))
 		must.NoError(t, second(a.apply(alice, "wlc", "rr", 0)))
@@ -85,7 +86,8 @@ func TestAMergeThatChangesASettingIsRefused(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		a, b := addDirector(t, c, "lb1"), addDirector(t, c, "lb2")
+		a := addDirector(t, c, "lb1")
+		b := addDirector(t, c, "lb2")
 		must.NoError(t, second(b.apply(root, "router_id lb2", "router_id n${_RANDOM 1 2000000000}", 0)))
 		refusedWith(t, "k.conf:3 would be read differently", second(a.share(a.asRoot(), ShareRequest{})))
 		equal(t, textOf("lb1"), a.text())
@@ -123,14 +125,16 @@ func TestAnEditByHandIsNeverOverwritten(t *testing.T) {
 
 func TestAVoterReadsNoSecretAndCannotAnswerForADirector(t *testing.T) {
 	withPair(t, func(t *testing.T, a, b *director) {
-		web, ctx := a.cluster.Add("web", cluster.Server), t.Context()
+		web := a.cluster.Add("web", cluster.Server)
+		ctx := t.Context()
 		refusedWith(t, cluster.ErrNotReader.Error(), second(web.Read(ctx, documentName)))
 		must.NoError(t, second(a.apply(alice, "rr", "wlc", 0)))
 		key := reportPrefix + b.session.Self().ID
 		old, err := web.Store().Get(ctx, key)
 		must.NoError(t, err)
 		_, data, err := web.Verify(key, old.Data)
-		if must.NoError(t, err); bytes.Contains(data, []byte(inForce)) {
+		must.NoError(t, err)
+		if bytes.Contains(data, []byte(inForce)) {
 			t.Errorf("the report is readable: %s", data)
 		}
 		put := func(data []byte) {
@@ -173,12 +177,14 @@ func TestFilesAreMergedAsEditorsLeaveThem(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := clustertest.New(t)
-			a, b := addDirector(t, c, "lb1"), addDirector(t, c, "lb2")
+			a := addDirector(t, c, "lb1")
+			b := addDirector(t, c, "lb2")
 			b.stop()
 			b.write("k.conf", row.text)
 			b.start()
 			a.shows("own own")
-			if _, err := a.share(a.asRoot(), ShareRequest{}); row.refusal != "" {
+			_, err := a.share(a.asRoot(), ShareRequest{})
+			if row.refusal != "" {
 				refusedWith(t, row.refusal, err)
 			} else {
 				must.NoError(t, err)

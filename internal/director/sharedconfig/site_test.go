@@ -85,7 +85,8 @@ func withPair(t *testing.T, test func(t *testing.T, a, b *director)) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		c := clustertest.New(t)
-		a, b := addDirector(t, c, "lb1"), addDirector(t, c, "lb2")
+		a := addDirector(t, c, "lb1")
+		b := addDirector(t, c, "lb2")
 		must.NoError(t, second(a.share(a.asRoot(), ShareRequest{})))
 		test(t, a, b)
 	})
@@ -127,7 +128,9 @@ func (d *director) start() {
 	var all sync.WaitGroup
 	all.Go(func() { e.Run(ctx) })
 	all.Go(func() { equal(d.t, nil, p.Run(ctx)) })
-	d.Part, d.session, d.stop = p, s, func() { cancel(); all.Wait() }
+	d.Part = p
+	d.session = s
+	d.stop = func() { cancel(); all.Wait() }
 	d.t.Cleanup(d.stop)
 	pass(time.Second)
 }
@@ -166,7 +169,8 @@ func (d *director) apply(by control.Caller, from, to string, within time.Duratio
 func (d *director) runs(scheduler string) {
 	d.t.Helper()
 	file, err := d.editor.File()
-	if must.NoError(d.t, err); !file.Loaded || !strings.Contains(file.Text, "lb_algo "+scheduler+"\n") {
+	must.NoError(d.t, err)
+	if !file.Loaded || !strings.Contains(file.Text, "lb_algo "+scheduler+"\n") {
 		d.t.Fatalf("%s should run %s; loaded: %v\n%s", d.name, scheduler, file.Loaded, file.Text)
 	}
 }

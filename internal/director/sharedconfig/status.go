@@ -52,11 +52,13 @@ func (w *worker) states(v *view) (all []configfile.DirectorState) {
 		s := configfile.DirectorState{Name: m.Name, State: r.State, Reason: r.Reason}
 		switch {
 		case !v.Current.has(m.ID):
-			s.State, s.Reason = own, ""
+			s.State = own
+			s.Reason = ""
 		case !present:
 			s.State = away
 		case r.Revision != v.Current.ID:
-			s.State, s.Reason = behind, ""
+			s.State = behind
+			s.Reason = ""
 		}
 		all = append(all, s)
 	}

@@ -49,7 +49,8 @@ func (p *Part) unshare(ctx context.Context, _ ShareReason) (*SharedConfig, error
 		case r.Previous != nil:
 			return control.Conflict("a change from %s is not final yet: try again when it is", r.Current.Director)
 		}
-		r.Current, r.Proposal = revision{}, nil
+		r.Current = revision{}
+		r.Proposal = nil
 		r.log(w.id, w.origin(control.CallerOf(ctx)), "unshareConfig", what)
 		return nil
 	})
@@ -63,7 +64,8 @@ func (p *Part) unshare(ctx context.Context, _ ShareReason) (*SharedConfig, error
 
 // succeed puts this director in the place of a removed one that had the same "@ID", as after a reinstallation.
 func (w *worker) succeed(ctx context.Context) error {
-	id, roster := syntax.HostID(w.file.editor.Loader.ID), w.session.Roster()
+	id := syntax.HostID(w.file.editor.Loader.ID)
+	roster := w.session.Roster()
 	return w.amend(ctx, func(r *record) error {
 		if r.Previous != nil || r.Proposal != nil {
 			return errOvertaken

@@ -60,9 +60,11 @@ func (m *member) update(change func(*view)) {
 		if known := m.newest[id]; known.Serial > e.Serial {
 			e = known
 		}
-		m.newest[id], m.view.reports[id] = e, e.open(m.view.Key)
+		m.newest[id] = e
+		m.view.reports[id] = e.open(m.view.Key)
 	}
-	m.view.reports[m.id], m.view.stored = m.view.own, m.envelopes[m.id].Serial
+	m.view.reports[m.id] = m.view.own
+	m.view.stored = m.envelopes[m.id].Serial
 	close(m.changed)
 	m.changed = make(chan struct{})
 }
@@ -78,7 +80,8 @@ func (m *member) see(d *cluster.Document) {
 		if slices.Compare(version[:], m.version[:]) < 0 {
 			return
 		}
-		if v.broken = err; err != nil {
+		v.broken = err
+		if err != nil {
 			return
 		}
 		if !bytes.Equal(r.Key, v.Key) {
@@ -87,7 +90,9 @@ func (m *member) see(d *cluster.Document) {
 		if v.asOf.IsZero() {
 			v.asOf = d.At
 		}
-		v.record, v.loaded, m.version = r, true, version
+		v.record = r
+		v.loaded = true
+		m.version = version
 	})
 }
 
@@ -101,7 +106,9 @@ func (m *member) followReports(ctx context.Context) {
 	for state := range m.session.Store().Watch(ctx, reportPrefix) {
 		found := envelopes(m.session, state)
 		m.update(func(v *view) {
-			if v.heard, v.offline = true, state.Err != nil; v.offline {
+			v.heard = true
+			v.offline = state.Err != nil
+			if v.offline {
 				found = nil
 			}
 			if !state.At.IsZero() {
@@ -155,7 +162,8 @@ func (m *member) amend(ctx context.Context, change func(*record) error) error {
 		if len(data) > cluster.MaxDocumentSize {
 			return errTooLarge
 		}
-		if d, err = m.session.Write(ctx, documentName, data, d, cluster.Director); err == nil {
+		d, err = m.session.Write(ctx, documentName, data, d, cluster.Director)
+		if err == nil {
 			m.see(&d)
 			return nil
 		}

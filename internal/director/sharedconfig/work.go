@@ -56,7 +56,8 @@ func (w *worker) round(ctx context.Context, v *view) (failed bool) {
 	}
 	w.file.audit(v.record)
 	if v.Proposal != nil {
-		if r.Answer = v.own.Answer; r.Answer.Proposal != v.Proposal.ID {
+		r.Answer = v.own.Answer
+		if r.Answer.Proposal != v.Proposal.ID {
 			r.Answer = w.answer(v.record, &r)
 		}
 	}
@@ -65,7 +66,8 @@ func (w *worker) round(ctx context.Context, v *view) (failed bool) {
 		return false // the next round comes at once
 	}
 	if step := fmt.Sprint(v.Current.ID, v.Applying, string(v.Key), v.offline); step != w.step {
-		w.step, w.since = step, time.Now()
+		w.step = step
+		w.since = time.Now()
 	}
 	if v.offline || !v.heard {
 		return false
@@ -77,7 +79,8 @@ func (w *worker) round(ctx context.Context, v *view) (failed bool) {
 func (w *worker) answer(r *record, state *report) answer {
 	a := answer{Proposal: r.Proposal.ID, ID: syntax.HostID(w.file.editor.Loader.ID)}
 	if err := w.check(r, state, &a); err != nil {
-		a.Refusal, a.Status = err.Error(), http.StatusConflict
+		a.Refusal = err.Error()
+		a.Status = http.StatusConflict
 		if e, ok := errors.AsType[*control.Error](err); ok {
 			a.Status = e.Status
 		}
@@ -86,7 +89,9 @@ func (w *worker) answer(r *record, state *report) answer {
 }
 
 func (w *worker) check(r *record, state *report, a *answer) error {
-	v, editor, joins := r.Proposal, w.file.editor, !r.Current.has(w.id)
+	v := r.Proposal
+	editor := w.file.editor
+	joins := !r.Current.has(w.id)
 	if v.Collect != joins && (v.Collect || !v.has(w.id)) {
 		return nil // it is not about this director
 	}
@@ -144,7 +149,8 @@ func (w *worker) advance(ctx context.Context, v *view) error {
 		step = func(r *record) { r.rollBack("", o) }
 	case v.Applying && pending == "":
 		step = func(r *record) {
-			if r.Applying = false; r.Current.Within == 0 {
+			r.Applying = false
+			if r.Current.Within == 0 {
 				r.Previous = nil
 			}
 		}

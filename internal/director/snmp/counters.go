@@ -39,11 +39,14 @@ func (c *counterCache) refresh() bool {
 		return c.services != nil
 	}
 	all, err := c.read()
-	c.readAt, c.services, c.servers = time.Now(), nil, nil
+	c.readAt = time.Now()
+	c.services = nil
+	c.servers = nil
 	if err != nil {
 		return false
 	}
-	c.services, c.servers = map[lvs.ServiceKey]*lvs.Stats{}, map[serverKey]*lvs.Destination{}
+	c.services = map[lvs.ServiceKey]*lvs.Stats{}
+	c.servers = map[serverKey]*lvs.Destination{}
 	for i := range all {
 		s := &all[i]
 		c.services[s.ServiceKey] = &s.Stats
@@ -68,10 +71,17 @@ func (t *traffic) add(s *lvs.Stats) {
 // 64-bit counters and the rates in halves; and 64-bit rates.
 func (t *traffic) fill(connections, others, wide, wideRates agentx.Row) {
 	connections[0] = agentx.Gauge(t[0])
-	others[0], others[1], others[2], others[3] = agentx.Counter(t[1]), agentx.Counter(t[2]), agentx.Counter64(t[3]), agentx.Counter64(t[4])
-	wide[0], wide[1], wide[2] = agentx.Counter64(t[0]), agentx.Counter64(t[1]), agentx.Counter64(t[2])
+	others[0] = agentx.Counter(t[1])
+	others[1] = agentx.Counter(t[2])
+	others[2] = agentx.Counter64(t[3])
+	others[3] = agentx.Counter64(t[4])
+	wide[0] = agentx.Counter64(t[0])
+	wide[1] = agentx.Counter64(t[1])
+	wide[2] = agentx.Counter64(t[2])
 	for i, rate := range t[5:] {
-		others[4+i], wide[3+2*i], wide[4+2*i] = agentx.Gauge(rate), agentx.Gauge(rate), agentx.Gauge(rate>>32)
+		others[4+i] = agentx.Gauge(rate)
+		wide[3+2*i] = agentx.Gauge(rate)
+		wide[4+2*i] = agentx.Gauge(rate >> 32)
 		wideRates[i] = agentx.Counter64(rate)
 	}
 }
@@ -105,10 +115,14 @@ func (c *counterCache) fillReal(row agentx.Row, v *config.VirtualServer, r *conf
 		}
 		if d := cmp.Or(c.servers[keyOf(key, &r.Destination)], c.servers[keyOf(key, &to)]); d != nil {
 			sum.add(&d.Stats)
-			open, inactive, persistent = open+d.ActiveConns, inactive+d.InactConns, persistent+d.PersistConns
+			open = open + d.ActiveConns
+			inactive = inactive + d.InactConns
+			persistent = persistent + d.PersistConns
 		}
 	}
-	row[15], row[16], row[17] = agentx.Gauge(open), agentx.Gauge(inactive), agentx.Gauge(persistent)
+	row[15] = agentx.Gauge(open)
+	row[16] = agentx.Gauge(inactive)
+	row[17] = agentx.Gauge(persistent)
 	sum.fill(row[14:], row[18:], row[27:], row[58:])
 	return row
 }

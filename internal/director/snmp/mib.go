@@ -66,10 +66,13 @@ func (p *Part) cached(build func(*config.Config) []*agentx.Table) func() []*agen
 		seen   int
 	)
 	return func() []*agentx.Table {
-		if c, _, changes := p.current(); time.Since(built) >= min(restFactor*took, countersAge) && (changes != seen || time.Since(built) >= tablesAge) {
+		c, _, changes := p.current()
+		if time.Since(built) >= min(restFactor*took, countersAge) && (changes != seen || time.Since(built) >= tablesAge) {
 			began := time.Now()
 			tables = build(c)
-			built, took, seen = time.Now(), time.Since(began), changes
+			built = time.Now()
+			took = time.Since(began)
+			seen = changes
 		}
 		return tables
 	}

@@ -65,7 +65,8 @@ func golden(t *testing.T, name string, items []string) {
 		n, _ := text.WriteString(item + ";")
 		width += n
 	}
-	if text.WriteString("\n"); *update {
+	text.WriteString("\n")
+	if *update {
 		must.NoError(t, os.WriteFile("testdata/"+name, []byte(text.String()), 0o644))
 	}
 	want := strings.Split(strings.TrimSuffix(strings.ReplaceAll(string(must.Get(os.ReadFile("testdata/"+name))), "\n", ""), ";"), ";")
@@ -82,7 +83,8 @@ func vrrpSources() Sources {
 	}}
 	router := func(state vrrp.State, group, source string) *vrrp.Status {
 		s := &vrrp.Status{State: state, Priority: 77, Stats: stats, Reason: vrrp.Preempted}
-		s.SyncGroup, s.Source = group, netip.MustParseAddr(source)
+		s.SyncGroup = group
+		s.Source = netip.MustParseAddr(source)
 		return s
 	}
 	running := &config.RunningVRRP{
@@ -94,7 +96,8 @@ func vrrpSources() Sources {
 		Files:   map[string]config.RunningTracker{"bonus": {Number: 4}, "maintenance": {}}, BFD: map[string]config.RunningTracker{"router": {Healthy: true}},
 		Processes: map[string]config.RunningTracker{"nginx": {Healthy: true, Number: 3}},
 	}
-	running.Routers["slow"].LastAdvert.Addr, running.Routers["slow"].Auth = netip.MustParseAddr("192.0.2.2"), vrrp.AuthPass
+	running.Routers["slow"].LastAdvert.Addr = netip.MustParseAddr("192.0.2.2")
+	running.Routers["slow"].Auth = vrrp.AuthPass
 	host := &Host{Links: map[string]Link{"eth0": {10, []byte("mac-10")}, "eth1": {11, []byte("mac-11")}}, Addresses: map[netip.Addr]bool{netip.MustParseAddr("192.0.2.100"): true}}
 	return Sources{Version: "1.2", VRRP: func() *config.RunningVRRP { return running }, Host: func() (*Host, error) { return host, nil }}
 }
@@ -144,7 +147,9 @@ func TestVRRPTables(t *testing.T) {
 
 // serverSources has the first real server of each pool down. reads counts the reads of the counters.
 func serverSources(c *config.Config, reads *int, failure *error) Sources {
-	running, services, n := map[string]config.Running{}, []lvs.ServiceState{}, uint64(0)
+	running := map[string]config.Running{}
+	services := []lvs.ServiceState{}
+	n := uint64(0)
 	stats := func() lvs.Stats {
 		n += 10
 		return lvs.Stats{Conns: n, InPkts: n + 1, OutPkts: n + 2, InBytes: n + 3, OutBytes: n + 4, Rate: lvs.Rate{CPS: n + 5, InPPS: n + 6, OutPPS: n + 7, InBPS: n + 8, OutBPS: 1<<32 + 9}}
@@ -162,7 +167,10 @@ func serverSources(c *config.Config, reads *int, failure *error) Sources {
 				if d.Addr.Port() == 0 {
 					d.Addr = netip.AddrPortFrom(d.Addr.Addr(), key.Addr.Port())
 				}
-				d.Stats, d.ActiveConns, d.InactConns, d.PersistConns = stats(), 1, 2, 3
+				d.Stats = stats()
+				d.ActiveConns = 1
+				d.InactConns = 2
+				d.PersistConns = 3
 				s.Destinations = append(s.Destinations, d)
 			}
 			services = append(services, s)
@@ -206,10 +214,12 @@ func TestServerTables(t *testing.T) {
 			return strings.Contains(text, "K.3.3.1.27.1 ") || strings.Contains(text, "K.3.4.1.15.1.1 ")
 		}
 		failure = errors.New("busy")
-		if time.Sleep(8 * time.Second); !counters() || reads != 1 {
+		time.Sleep(8 * time.Second)
+		if !counters() || reads != 1 {
 			t.Errorf("after 8 s: %d reads, counters %v", reads, counters())
 		}
-		if time.Sleep(time.Second); counters() || reads != 2 {
+		time.Sleep(time.Second)
+		if counters() || reads != 2 {
 			t.Errorf("after an error: %d reads, counters %v", reads, counters())
 		}
 	})
@@ -232,7 +242,8 @@ func TestTraps(t *testing.T) {
 			}
 		}
 	}
-	routers, servers := load(t, "vrrp.conf", ""), load(t, "servers.conf", "")
+	routers := load(t, "vrrp.conf", "")
+	servers := load(t, "servers.conf", "")
 	instance := func(i int, state string) pending {
 		in := &routers.VRRP.Instances[i]
 		return pending{Event: status.Event{Kind: status.KindVRRP, State: state, Instance: in.Name, Origin: status.Origin{Instance: in}}}

@@ -77,11 +77,15 @@ func (p *Part) Set(c *config.Config) {
 	s := c.Global.SNMP
 	s.Socket = cmp.Or(p.flags.Socket, s.Socket, agentx.DefaultSocket)
 	if p.flags.All {
-		s.VRRP, s.Checker, s.RFCv2, s.RFCv3 = true, true, true, true
+		s.VRRP = true
+		s.Checker = true
+		s.RFCv2 = true
+		s.RFCv3 = true
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.config, p.settings = c, s
+	p.config = c
+	p.settings = s
 	p.changes++
 	clear(p.invalid)
 	if !p.sendsTraps() {
@@ -138,14 +142,16 @@ func (p *Part) report(socket string, connected bool, err error) {
 func (p *Part) Run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		_, s, _ := p.current()
-		wake, retry := p.wake, (<-chan time.Time)(nil)
+		wake := p.wake
+		retry := (<-chan time.Time)(nil)
 		if s.On() {
 			err := p.serve(ctx, &s)
 			if err == nil || ctx.Err() != nil {
 				continue
 			}
 			p.report(s.Socket, false, err)
-			wake, retry = nil, sleep.Tick(retryInterval)
+			wake = nil
+			retry = sleep.Tick(retryInterval)
 		}
 		select {
 		case <-ctx.Done():
@@ -174,7 +180,8 @@ func (p *Part) serve(ctx context.Context, s *config.SNMP) error {
 	defer session.Close()
 	defer p.sendLastTraps(ctx, session)
 	for missing := mib; ctx.Err() == nil; {
-		if missing, err = register(ctx, session, missing); err != nil && !agentx.Refused(err) {
+		missing, err = register(ctx, session, missing)
+		if err != nil && !agentx.Refused(err) {
 			return err
 		}
 		p.report(s.Socket, true, err)
@@ -213,7 +220,8 @@ func register(ctx context.Context, session *agentx.Session, subtrees agentx.MIB)
 	}
 	for _, t := range subtrees {
 		if err := session.Register(ctx, &t); agentx.Refused(err) {
-			missing, refusal = append(missing, t), fmt.Errorf("%s: %w", t.OID, err)
+			missing = append(missing, t)
+			refusal = fmt.Errorf("%s: %w", t.OID, err)
 		} else if err != nil {
 			return subtrees, err
 		}

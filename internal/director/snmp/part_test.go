@@ -124,7 +124,8 @@ func newStage(t *testing.T, flags Flags) *stage {
 
 func TestPartFollowsSNMPD(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, on := newStage(t, Flags{}), config.SNMP{VRRP: true, Traps: true, Socket: "/a"}
+		s := newStage(t, Flags{})
+		on := config.SNMP{VRRP: true, Traps: true, Socket: "/a"}
 		s.down = true
 		s.groupChanges() // before the first Set
 		s.Set(withSNMP(on))
@@ -133,7 +134,10 @@ func TestPartFollowsSNMPD(t *testing.T) {
 		s.expect(10*time.Second, "WARN")
 		s.expectStatus("{/a false refused}")
 
-		s.with(func() { s.down, s.refusals = false, 1 })
+		s.with(func() {
+			s.down = false
+			s.refusals = 1
+		})
 		s.expect(time.Second, "/a register register WARN trap")
 		s.expectStatus("{/a true .1.3.6.1.4.1.9586.100.5.1: another subagent has registered it}")
 		s.expect(2*pingInterval, "register INFO")
@@ -163,7 +167,8 @@ func TestPartFollowsSNMPD(t *testing.T) {
 		close(s.stopping)
 		stop()
 		s.groupChanges()
-		if s.expect(time.Second, ""); !s.queue[0].stopping {
+		s.expect(time.Second, "")
+		if !s.queue[0].stopping {
 			t.Error("the event is not marked as one of the stop")
 		}
 		close(s.stopped)
@@ -178,7 +183,8 @@ func TestFlags(t *testing.T) {
 	} {
 		s := newStage(t, flags)
 		s.groupChanges()
-		if s.Set(withSNMP(config.SNMP{Socket: "/file"})); s.settings != want || len(s.queue) > 0 {
+		s.Set(withSNMP(config.SNMP{Socket: "/file"}))
+		if s.settings != want || len(s.queue) > 0 {
 			t.Errorf("%+v: %+v with %d traps, want %+v", flags, s.settings, len(s.queue), want)
 		}
 	}
@@ -214,7 +220,8 @@ func TestOnlyServersAreRestated(t *testing.T) {
 
 func TestTablesGoStale(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, builds := newStage(t, Flags{}), 0
+		s := newStage(t, Flags{})
+		builds := 0
 		s.sources.Host = func() (*Host, error) { builds++; return &Host{}, nil }
 		tables := s.mib(t.Context(), &config.SNMP{RFCv2: true})[0].Tables
 		set := func(instances int) func() {
@@ -234,7 +241,8 @@ func TestTablesGoStale(t *testing.T) {
 
 func TestLargeTablesRest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, builds := newStage(t, Flags{}), 0
+		s := newStage(t, Flags{})
+		builds := 0
 		tables := s.cached(func(*config.Config) []*agentx.Table { builds++; time.Sleep(40 * time.Millisecond); return nil })
 		for range 30 {
 			s.groupChanges()

@@ -44,7 +44,8 @@ func rfcState(s vrrp.State) agentx.Value { return agentx.Integer(s%vrrp.Failed +
 
 // mac returns the address of an instance's VMAC, or else of its interface.
 func (r *routers) mac(in *config.Instance) agentx.Value {
-	if mac := in.VirtualMAC(); in.HasVMAC() {
+	mac := in.VirtualMAC()
+	if in.HasVMAC() {
 		return agentx.String(string(mac[:]))
 	}
 	return agentx.String(string(r.host.Links[in.Interface].MAC))
@@ -52,16 +53,21 @@ func (r *routers) mac(in *config.Instance) agentx.Value {
 
 // rfc2787 returns VRRP-MIB.
 func (r *routers) rfc2787() []*agentx.Table {
-	operations, addresses, statistics := entry(rfc2787OID, 1, 3), entry(rfc2787OID, 1, 4), entry(rfc2787OID, 2, 4)
+	operations := entry(rfc2787OID, 1, 3)
+	addresses := entry(rfc2787OID, 1, 4)
+	statistics := entry(rfc2787OID, 2, 4)
 	var checksums, versions uint64
 	for i := range r.VRRP.Instances {
 		in := &r.VRRP.Instances[i]
 		if r.blind || !inRFC2787(in) {
 			continue
 		}
-		s, index := r.status(in.Name), r.index2787(in)
-		n, faults := &s.Stats, s.Stats.Faults
-		checksums, versions = checksums+faults[vrrp.FaultChecksum], versions+faults[vrrp.FaultVersion]
+		s := r.status(in.Name)
+		index := r.index2787(in)
+		n := &s.Stats
+		faults := s.Stats.Faults
+		checksums = checksums + faults[vrrp.FaultChecksum]
+		versions = versions + faults[vrrp.FaultVersion]
 		addVIPs(addresses, index, in)
 		operations.Add(index, func() agentx.Row {
 			return agentx.Row{
@@ -93,16 +99,21 @@ var protocolErrors = map[vrrp.Fault]int{vrrp.FaultTTL: 1, vrrp.FaultVersion: 2, 
 
 // rfc6527 returns VRRPV3-MIB.
 func (r *routers) rfc6527() []*agentx.Table {
-	operations, addresses, statistics := entry(rfc6527OID, 1, 1, 1), entry(rfc6527OID, 1, 1, 2), entry(rfc6527OID, 1, 2, 5)
+	operations := entry(rfc6527OID, 1, 1, 1)
+	addresses := entry(rfc6527OID, 1, 1, 2)
+	statistics := entry(rfc6527OID, 1, 2, 5)
 	var checksums, versions uint64
 	for i := range r.VRRP.Instances {
 		in := &r.VRRP.Instances[i]
 		if r.blind || len(in.VIPs) == 0 {
 			continue
 		}
-		s, index := r.status(in.Name), r.index6527(in)
-		n, faults := &s.Stats, s.Stats.Faults
-		checksums, versions = checksums+faults[vrrp.FaultChecksum], versions+faults[vrrp.FaultVersion]
+		s := r.status(in.Name)
+		index := r.index6527(in)
+		n := &s.Stats
+		faults := s.Stats.Faults
+		checksums = checksums + faults[vrrp.FaultChecksum]
+		versions = versions + faults[vrrp.FaultVersion]
 		addVIPs(addresses, index, in)
 		operations.Add(index, func() agentx.Row { return r.operationsRow(in, s) })
 		statistics.Add(index, func() agentx.Row {
@@ -121,7 +132,9 @@ func (r *routers) rfc6527() []*agentx.Table {
 
 // operationsRow returns a vrrpv3OperationsEntry.
 func (r *routers) operationsRow(in *config.Instance, s *vrrp.Status) agentx.Row {
-	none, master, uptime := netip.IPv4Unspecified(), s.LastAdvert.Addr, time.Duration(0)
+	none := netip.IPv4Unspecified()
+	master := s.LastAdvert.Addr
+	uptime := time.Duration(0)
 	if in.Family == lvs.IPv6 {
 		none = netip.IPv6Unspecified()
 	}

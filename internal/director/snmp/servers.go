@@ -14,7 +14,9 @@ import (
 // checkTables returns KEEPALIVED-MIB's group "check".
 func checkTables(c *config.Config, running map[string]config.Running, counters *counterCache) []*agentx.Table {
 	groups := addEach(entry(checkOID, 1), nil, c.Groups, func(g *config.Group) agentx.Row { return agentx.Row{2: agentx.String(c.Written(g.Name))} })
-	members, virtuals, reals := entry(checkOID, 2), entry(checkOID, 3), entry(checkOID, 4)
+	members := entry(checkOID, 2)
+	virtuals := entry(checkOID, 3)
+	reals := entry(checkOID, 4)
 	for i, g := range c.Groups {
 		marksFirst := slices.SortedStableFunc(slices.Values(g.Lines), func(a, b config.GroupLine) int { return cmp.Compare(min(b.Mark, 1), min(a.Mark, 1)) })
 		addEach(members, agentx.OID{uint32(i + 1)}, marksFirst, memberRow)
@@ -45,7 +47,10 @@ func memberRow(l *config.GroupLine) agentx.Row {
 	}
 	row := agentx.Row{2: agentx.Integer(2), 4: addressType(l.First), 5: agentx.Address(l.First), 8: agentx.Gauge(l.Port)}
 	if l.First != l.Last {
-		row[2], row[5], row[6], row[7] = agentx.Integer(3), agentx.Value{}, agentx.Address(l.First), agentx.Address(l.Last)
+		row[2] = agentx.Integer(3)
+		row[5] = agentx.Value{}
+		row[6] = agentx.Address(l.First)
+		row[7] = agentx.Address(l.Last)
 	}
 	return row
 }
@@ -63,11 +68,16 @@ func identity(c *config.Config, v *config.VirtualServer) agentx.Row {
 	row := agentx.Row{5: agentx.Truth(d.Family == lvs.IPv4), 8: agentx.Integer(protocols[d.Protocol])}
 	switch {
 	case v.Group != "":
-		row[2], row[3] = agentx.Integer(3), agentx.String(c.Written(v.Group))
+		row[2] = agentx.Integer(3)
+		row[3] = agentx.String(c.Written(v.Group))
 	case v.Services[0].Mark != 0:
-		row[2], row[4], row[8] = agentx.Integer(1), agentx.Gauge(v.Services[0].Mark), agentx.Value{}
+		row[2] = agentx.Integer(1)
+		row[4] = agentx.Gauge(v.Services[0].Mark)
+		row[8] = agentx.Value{}
 	default:
-		row[2], row[6], row[7] = agentx.Integer(2), agentx.Address(v.Services[0].Addr.Addr()), agentx.Gauge(v.Services[0].Addr.Port())
+		row[2] = agentx.Integer(2)
+		row[6] = agentx.Address(v.Services[0].Addr.Addr())
+		row[7] = agentx.Gauge(v.Services[0].Addr.Port())
 	}
 	return row
 }
@@ -75,7 +85,8 @@ func identity(c *config.Config, v *config.VirtualServer) agentx.Row {
 // virtualRow returns a virtualServerEntry without its counters.
 func virtualRow(c *config.Config, v *config.VirtualServer, state *config.Running) agentx.Row {
 	t, d := &v.Template, v.Defaults()
-	scheduler, alive := slices.Index(schedulers, t.Scheduler), 0
+	scheduler := slices.Index(schedulers, t.Scheduler)
+	alive := 0
 	if scheduler < 1 {
 		scheduler = 99 // unknown
 	}
@@ -118,7 +129,8 @@ func fillTunnel(row agentx.Row, d *lvs.Destination) {
 
 // realRow returns a realServerEntry without its counters. state is nil for a sorry server.
 func realRow(v *config.VirtualServer, r *config.RealServer, state *config.RunningServer) agentx.Row {
-	to, d := &r.Destination, config.CheckDefaults{}
+	to := &r.Destination
+	d := config.CheckDefaults{}
 	if state != nil {
 		d = v.DefaultsOf(r)
 	}
@@ -139,8 +151,13 @@ func realRow(v *config.VirtualServer, r *config.RealServer, state *config.Runnin
 			failed++
 		}
 	}
-	row[6], row[7] = agentx.Truth(state.Alive), agentx.Integer(max(state.Weight, 0))
-	row[8], row[9] = agentx.Gauge(to.Upper).If(to.Upper > 0), agentx.Gauge(to.Lower).If(to.Lower > 0)
-	row[10], row[11], row[12], row[13] = agentx.Truth(!r.Inhibit), command(r.NotifyUp), command(r.NotifyDown), agentx.Gauge(failed)
+	row[6] = agentx.Truth(state.Alive)
+	row[7] = agentx.Integer(max(state.Weight, 0))
+	row[8] = agentx.Gauge(to.Upper).If(to.Upper > 0)
+	row[9] = agentx.Gauge(to.Lower).If(to.Lower > 0)
+	row[10] = agentx.Truth(!r.Inhibit)
+	row[11] = command(r.NotifyUp)
+	row[12] = command(r.NotifyDown)
+	row[13] = agentx.Gauge(failed)
 	return row
 }

@@ -37,7 +37,9 @@ func (t *trapMaker) keepalivedTrap(oid agentx.OID, variables ...[]agentx.Variabl
 }
 
 func (t *trapMaker) traps(e *pending) (all []agentx.Trap) {
-	name, state, in := agentx.String(t.Written(e.Instance)), agentx.Integer(trapStates[e.State]), e.Origin.Instance
+	name := agentx.String(t.Written(e.Instance))
+	state := agentx.Integer(trapStates[e.State])
+	in := e.Origin.Instance
 	switch {
 	case e.fault != "":
 		return t.faultTraps(e)
@@ -66,7 +68,8 @@ func (t *trapMaker) masterTraps(in *config.Instance) (all []agentx.Trap) {
 	}
 	if t.settings.RFCv3 && len(in.VIPs) > 0 {
 		r := t.routers()
-		s, index := r.status(in.Name), r.index6527(in)
+		s := r.status(in.Name)
+		index := r.index6527(in)
 		all = append(all, agentx.Trap{OID: rfc6527OID.Child(0, 1), Variables: []agentx.Variable{
 			{Name: rfc6527OID.Child(1, 1, 1, 1, 3).Child(index...), Value: agentx.Address(s.Source)},
 			{Name: rfc6527OID.Child(1, 2, 5, 1, 2).Child(index...), Value: agentx.Integer(s.Reason)},
@@ -98,7 +101,9 @@ func (t *trapMaker) faultTraps(e *pending) []agentx.Trap {
 
 // serverTrap returns realServerStateChange or virtualServerQuorumStateChange.
 func (t *trapMaker) serverTrap(e *pending) agentx.Trap {
-	v, entry, up := e.Origin.Virtual, checkOID.Child(3, 1), agentx.Truth(e.State == "UP")
+	v := e.Origin.Virtual
+	entry := checkOID.Child(3, 1)
+	up := agentx.Truth(e.State == "UP")
 	id := identity(t.Config, v)
 	id[5], id[8] = id[5].If(id[6].Type != 0), agentx.Truth(id[8] == agentx.Integer(protocols[lvs.TCP])) // the trap knows only TCP and UDP
 	counts := agentx.Row{20: agentx.Gauge(len(v.RealServers)), 21: agentx.Gauge(e.Origin.Alive), 22: agentx.Gauge(v.Quorum), 23: up}

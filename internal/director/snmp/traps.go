@@ -61,7 +61,8 @@ func (p *Part) Emit(e status.Event) {
 
 // Restate implements daemon.Restater: rs_init_notifies applies to traps too.
 func (p *Part) Restate(e status.Event) {
-	if e.Time = time.Now(); e.Kind == status.KindServer {
+	e.Time = time.Now()
+	if e.Kind == status.KindServer {
 		p.Emit(e)
 	}
 }
@@ -70,7 +71,9 @@ func (p *Part) Restate(e status.Event) {
 func (p *Part) Invalid(instance string, fault vrrp.Fault, sender netip.Addr) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if key, now := (invalidKey{instance, fault}), time.Now(); now.Sub(p.invalid[key]) >= invalidInterval {
+	key := (invalidKey{instance, fault})
+	now := time.Now()
+	if now.Sub(p.invalid[key]) >= invalidInterval {
 		p.invalid[key] = now
 		p.enqueue(&pending{Event: status.Event{Time: now, Instance: instance}, fault: fault, sender: sender})
 	}
@@ -79,7 +82,9 @@ func (p *Part) Invalid(instance string, fault vrrp.Fault, sender netip.Addr) {
 // sendTraps empties the queue. After an error, what snmpd has not confirmed goes back into it.
 func (p *Part) sendTraps(ctx context.Context, session *agentx.Session) error {
 	p.mu.Lock()
-	queue, c, s := p.queue, p.config, p.settings
+	queue := p.queue
+	c := p.config
+	s := p.settings
 	p.queue = nil
 	p.mu.Unlock()
 	t := trapMaker{c, &s, sync.OnceValue(func() *routers { return p.readRouters(c) })}

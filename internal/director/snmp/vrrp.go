@@ -26,7 +26,8 @@ func (p *Part) readRouters(c *config.Config) *routers {
 	r := &routers{Config: c, running: p.sources.VRRP(), uptime: time.Since(p.started)}
 	var err error
 	if r.host, err = p.sources.Host(); err != nil {
-		r.host, r.blind = &Host{}, true
+		r.host = &Host{}
+		r.blind = true
 	}
 	return r
 }
@@ -46,8 +47,10 @@ func (r *routers) name(name string) agentx.Value { return agentx.String(r.Writte
 // tables returns KEEPALIVED-MIB's group "vrrp".
 func (r *routers) tables() []*agentx.Table {
 	v := &r.VRRP
-	members, addresses := entry(vrrpOID, 2), entry(vrrpOID, 6)
-	ofInstances, ofGroups := newTrackTables(4, 5, 12, 17, 20), newTrackTables(14, 15, 16, 19, 22)
+	members := entry(vrrpOID, 2)
+	addresses := entry(vrrpOID, 6)
+	ofInstances := newTrackTables(4, 5, 12, 17, 20)
+	ofGroups := newTrackTables(14, 15, 16, 19, 22)
 	for i := range v.Groups {
 		index := agentx.OID{uint32(i + 1)}
 		addEach(members, index, v.Groups[i].Members, func(name *string) agentx.Row { return agentx.Row{2: r.name(*name)} })
@@ -55,7 +58,8 @@ func (r *routers) tables() []*agentx.Table {
 	}
 	addEach(addresses, agentx.OID{0}, v.StaticAddresses, func(a *config.VIP) agentx.Row { return r.addressRow(a, v.StaticDevice(a), false) })
 	for i := range v.Instances {
-		in, index := &v.Instances[i], agentx.OID{uint32(i + 1)}
+		in := &v.Instances[i]
+		index := agentx.OID{uint32(i + 1)}
 		r.addTracked(ofInstances, index, &in.Track)
 		for j, a := range slices.Concat(in.VIPs, in.Excluded) {
 			device := cmp.Or(a.Device, in.Interface)
@@ -99,10 +103,14 @@ func primaryInterface(in *config.Instance) string {
 
 // instanceRow returns a vrrpInstanceEntry.
 func (r *routers) instanceRow(in *config.Instance) agentx.Row {
-	s, n, multicast := r.status(in.Name), &in.Notify, len(in.Peers) == 0
-	advert, accept := seconds(in.Advert), agentx.Integer(0)
+	s := r.status(in.Name)
+	n := &in.Notify
+	multicast := len(in.Peers) == 0
+	advert := seconds(in.Advert)
+	accept := agentx.Integer(0)
 	if in.Version == 3 {
-		advert, accept = agentx.Gauge(in.Advert/centisecond), agentx.Truth(!in.NoAccept)
+		advert = agentx.Gauge(in.Advert / centisecond)
+		accept = agentx.Truth(!in.NoAccept)
 	}
 	var syncsOn string
 	if d := r.Global.Sync; d != nil && d.Instance == in.Name {

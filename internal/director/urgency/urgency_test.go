@@ -37,7 +37,8 @@ func TestPart(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var mu sync.Mutex
 			var got []string
-			began, p := time.Now(), New(slog.New(slog.DiscardHandler))
+			began := time.Now()
+			p := New(slog.New(slog.DiscardHandler))
 			note := func(what ...any) {
 				mu.Lock()
 				defer mu.Unlock()
@@ -46,7 +47,8 @@ func TestPart(t *testing.T) {
 			p.cpuTime = func() time.Duration { return min(time.Since(began), c.busy) }
 			p.lockMemory = func(lock bool) error { note("lock ", lock); return nil }
 			p.setLevel = func(l priority.Level) error {
-				if note(l); l.Nice < c.most.Nice || l.RealTime > c.most.RealTime {
+				note(l)
+				if l.Nice < c.most.Nice || l.RealTime > c.most.RealTime {
 					return errors.ErrUnsupported
 				}
 				return nil
@@ -66,7 +68,8 @@ func TestPart(t *testing.T) {
 func TestRefusalsShow(t *testing.T) {
 	t.Parallel()
 	p := New(slog.New(slog.DiscardHandler))
-	p.lockMemory, p.setLevel = func(bool) error { return errors.ErrUnsupported }, func(priority.Level) error { return errors.ErrUnsupported }
+	p.lockMemory = func(bool) error { return errors.ErrUnsupported }
+	p.setLevel = func(priority.Level) error { return errors.ErrUnsupported }
 	var got []string
 	for _, process := range []config.Process{{NoSwap: true, Nice: -5, RealTime: 9}, {}} {
 		p.Set(&config.Config{Global: config.Global{Process: process}})

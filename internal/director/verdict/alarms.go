@@ -10,7 +10,8 @@ import (
 
 // alarm adds the problem for a virtual router's alarm. If the adverts show which setting differs, the problem names it.
 func (j *judge) alarm(r *status.RouterStatus, a *status.AlarmStatus) {
-	code, values := alarmCodes[a.Problem], routerValues(r, strings.TrimPrefix(a.What, "two are MASTER, "))
+	code := alarmCodes[a.Problem]
+	values := routerValues(r, strings.TrimPrefix(a.What, "two are MASTER, "))
 	if m := a.Mismatch; m.Setting != "" {
 		maps.Copy(values, problem.MismatchValues(m, r.VRID))
 		if m.Foreign {

@@ -23,7 +23,8 @@ func TestAlarmNamesTheSetting(t *testing.T) {
 	} {
 		s := newSite()
 		s.VRRP[0].Alarms = []status.AlarmStatus{{Problem: row.alarm, Mismatch: row.mismatch}}
-		if v := Of(s.Snapshot); len(v.Problems) != 1 || v.Problems[0].Code != row.code || !strings.Contains(v.Sentence, row.says) {
+		v := Of(s.Snapshot)
+		if len(v.Problems) != 1 || v.Problems[0].Code != row.code || !strings.Contains(v.Sentence, row.says) {
 			t.Errorf("got %+v, want %s with %q", v, row.code, row.says)
 		}
 	}

@@ -72,16 +72,20 @@ var routeSigns = map[status.RouteSign][2]string{
 }
 
 func (j *judge) unusedRoute(r *status.UnusedRoute) {
-	code, words := problem.BGPRouteUnused, routeSigns[r.Sign]
+	code := problem.BGPRouteUnused
+	words := routeSigns[r.Sign]
 	values := status.Values{"vip": r.VIP.String(), "machine": r.Router.String(), "evidence": words[0], "evidence" + problem.InChinese: words[1]}
-	if values["family"] = "ipv4"; r.VIP.Is6() {
+	values["family"] = "ipv4"
+	if r.VIP.Is6() {
 		values["family"] = "ipv6"
 	}
 	switch {
 	case r.Nowhere:
 		code = problem.BGPNoRoute
 	case !r.Router.IsValid():
-		code, values["machine"], values["machine"+problem.InChinese] = problem.BGPBypassed, "the routers", "路由器"
+		code = problem.BGPBypassed
+		values["machine"] = "the routers"
+		values["machine"+problem.InChinese] = "路由器"
 	}
 	j.add(code, r.Since, values)
 }

@@ -14,13 +14,19 @@ import (
 func TestBGP(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
-	withdraw := func(s *status.Snapshot) { s.BGP.Routes[0].Announced, s.BGP.Routes[1].Announced = false, false }
+	withdraw := func(s *status.Snapshot) {
+		s.BGP.Routes[0].Announced = false
+		s.BGP.Routes[1].Announced = false
+	}
 	router := netip.MustParseAddr("192.0.2.254")
 	unused := func(r status.UnusedRoute) func(*status.Snapshot) {
 		return func(s *status.Snapshot) { s.BGP.Unused = []status.UnusedRoute{r} }
 	}
 	oldPeer := func(skips time.Time) func(*status.Snapshot) {
-		return func(s *status.Snapshot) { s.Sync.Peers[0].Old, s.Sync.Peers[0].SkipsSince = true, skips }
+		return func(s *status.Snapshot) {
+			s.Sync.Peers[0].Old = true
+			s.Sync.Peers[0].SkipsSince = skips
+		}
 	}
 	for _, row := range []struct {
 		name   string
@@ -29,7 +35,8 @@ func TestBGP(t *testing.T) {
 	}{
 		{"well", func(*status.Snapshot) {}, nil},
 		{"starting", func(s *status.Snapshot) {
-			s.BGP.Neighbors, s.BGP.Routes = []status.BGPNeighbor{{Since: now}}, []status.BGPRoute{{Since: now}}
+			s.BGP.Neighbors = []status.BGPNeighbor{{Since: now}}
+			s.BGP.Routes = []status.BGPRoute{{Since: now}}
 		}, nil},
 		{"no session", func(s *status.Snapshot) { withdraw(s); s.BGP.Neighbors[0].Up = false }, []status.Code{problem.BGPSilent, problem.BGPDown}},
 		{"one VIP", func(s *status.Snapshot) { s.BGP.Routes[0].Announced = false }, []status.Code{problem.BGPWithheld}},
@@ -41,14 +48,28 @@ func TestBGP(t *testing.T) {
 		{"an old peer lags", oldPeer(now.Add(-syncGrace)), []status.Code{problem.SyncPeerOld}},
 		{"an old peer skips", oldPeer(now.Add(-syncGrace - 1)), []status.Code{problem.SyncSkips}},
 		{"no sync", func(s *status.Snapshot) { s.Sync = nil }, []status.Code{problem.BGPUnsynced}},
-		{"single", func(s *status.Snapshot) { s.Sync, s.BGP.GracefulRestart = nil, true }, nil},
+		{"single", func(s *status.Snapshot) {
+			s.Sync = nil
+			s.BGP.GracefulRestart = true
+		}, nil},
 		{"drained", func(s *status.Snapshot) { withdraw(s); s.BGP.Drain = &status.BGPDrain{} }, []status.Code{problem.BGPDrained}},
-		{"draining", func(s *status.Snapshot) { s.BGP.Drain, s.BGP.Draining, s.BGP.Left = &status.BGPDrain{}, true, new(3) }, []status.Code{problem.BGPDraining}},
-		{"not counted", func(s *status.Snapshot) { s.BGP.Drain, s.BGP.Draining = &status.BGPDrain{}, true }, []status.Code{problem.BGPDraining}},
+		{"draining", func(s *status.Snapshot) {
+			s.BGP.Drain = &status.BGPDrain{}
+			s.BGP.Draining = true
+			s.BGP.Left = new(3)
+		}, []status.Code{problem.BGPDraining}},
+		{"not counted", func(s *status.Snapshot) {
+			s.BGP.Drain = &status.BGPDrain{}
+			s.BGP.Draining = true
+		}, []status.Code{problem.BGPDraining}},
 		{"own local addresses", func(s *status.Snapshot) { s.BGP.Local = []status.BGPLocal{{}} }, nil},
 		{"a shared one", func(s *status.Snapshot) { s.BGP.Local = []status.BGPLocal{{SharedWith: router}} }, []status.Code{problem.BGPLocalShared}},
 		{
-			"drained and alone", func(s *status.Snapshot) { withdraw(s); s.BGP.Drain, s.Sync.Peers = &status.BGPDrain{}, nil },
+			"drained and alone", func(s *status.Snapshot) {
+				withdraw(s)
+				s.BGP.Drain = &status.BGPDrain{}
+				s.Sync.Peers = nil
+			},
 			[]status.Code{problem.BGPSilent, problem.SyncAlone, problem.BGPDrained},
 		},
 	} {

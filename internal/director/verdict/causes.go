@@ -48,7 +48,8 @@ func (j *judge) blame(cause *status.Problem, matches func(*status.Problem) bool)
 		what = cause.Cause
 	}
 	for i := range j.problems {
-		if p := &j.problems[i]; p != cause && p.Cause == "" && p.Code != problem.MachineOff && p.Code != problem.PrimaryOff && p.Code != problem.FailoverWaits && matches(p) {
+		p := &j.problems[i]
+		if p != cause && p.Cause == "" && p.Code != problem.MachineOff && p.Code != problem.PrimaryOff && p.Code != problem.FailoverWaits && matches(p) {
 			p.Cause = what
 		}
 	}

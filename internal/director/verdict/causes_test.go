@@ -13,7 +13,8 @@ import (
 // powerOff cuts the power of rs1.
 func (s site) powerOff() {
 	rs := s.down(0)
-	rs.Reason, rs.Checks = "HTTP_GET: no answer in 1s", []status.CheckStatus{{}}
+	rs.Reason = "HTTP_GET: no answer in 1s"
+	rs.Checks = []status.CheckStatus{{}}
 	s.Machines[0].Contact = status.Contact{State: status.Silent, LastSeen: lately, Error: "port 8850: no answer in 5s"}
 }
 
@@ -59,13 +60,19 @@ func TestOneCauseIsOneFinding(t *testing.T) {
 			`rs1 is off, and no replica takes over (since 02:59:00): the cluster is paused; start it, or run "drover mariadb failover" on rs2.`,
 		},
 		{
-			"the last server", func(s site) { s.web.Servers, s.web.Sum = s.web.Servers[:1], 1; s.powerOff() }, "machine_off [service_down] [agent_silent]",
+			"the last server", func(s site) {
+				s.web.Servers = s.web.Servers[:1]
+				s.web.Sum = 1
+				s.powerOff()
+			}, "machine_off [service_down] [agent_silent]",
 			"rs1 is off or cut off (since 02:59:00): web has no real server left; check its power and its network.",
 		},
 		{"the quorum", func(s site) { s.web.Needed = 2; s.powerOff() }, "machine_off [server_down] [quorum_lost] [agent_silent]", ""},
 		{"it is a director too", func(s site) {
 			s.powerOff()
-			s.peer.State, s.peer.Address, s.Sync = status.Silent, s.Machines[0].Addresses[0], &status.SyncStatus{Counters: map[string]uint64{}}
+			s.peer.State = status.Silent
+			s.peer.Address = s.Machines[0].Addresses[0]
+			s.Sync = &status.SyncStatus{Counters: map[string]uint64{}}
 		}, "machine_off [server_down] [director_silent] [sync_alone] [agent_silent]", ""},
 		{"its kernel refuses", func(s site) { s.powerOff(); s.web.Servers[0].Reason = "connection refused" }, "server_down agent_silent", ""},
 		{"one service works", func(s site) {
@@ -79,7 +86,8 @@ func TestOneCauseIsOneFinding(t *testing.T) {
 			`The database takes no writes (since 02:59:00): db1 was the primary; unless it is about to return, run "drover mariadb failover" on rs2.`,
 		},
 		{"a director", func(s site) {
-			s.peer.State, s.Sync = status.Silent, &status.SyncStatus{Counters: map[string]uint64{}}
+			s.peer.State = status.Silent
+			s.Sync = &status.SyncStatus{Counters: map[string]uint64{}}
 		}, "director_silent [sync_alone]", ""},
 		{
 			"paused deletions", func(s site) {
@@ -95,7 +103,10 @@ func TestOneCauseIsOneFinding(t *testing.T) {
 			}, "service_missing",
 			`lvs2 lacks the service mark/1: only lvs1 has it, so it works only while lvs1 is MASTER; make the files the same, and run "drover reload" on lvs2.`,
 		},
-		{"the peer has just reloaded", func(s site) { s.peer.Differences, s.peer.Configured = []status.Difference{{}}, now }, "", ""},
+		{"the peer has just reloaded", func(s site) {
+			s.peer.Differences = []status.Difference{{}}
+			s.peer.Configured = now
+		}, "", ""},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			s := newSite()

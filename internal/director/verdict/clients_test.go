@@ -11,7 +11,8 @@ func TestOnlyVirtualServersLackClients(t *testing.T) {
 	if got := Of(s).Clients; got != "" {
 		t.Errorf("without a virtual server: got %q", got)
 	}
-	if s.VirtualServers = make([]status.VirtualStatus, 1); Of(s).Clients != status.ClientsNone {
+	s.VirtualServers = make([]status.VirtualStatus, 1)
+	if Of(s).Clients != status.ClientsNone {
 		t.Errorf("with one: got %q", Of(s).Clients)
 	}
 }
@@ -26,7 +27,8 @@ func TestPeerWithoutClients(t *testing.T) {
 		{status.ClientsNone, status.ClientsNone, status.Critical},
 	} {
 		j := &judge{Snapshot: &status.Snapshot{Clients: row.ours}, seen: map[identity]bool{}}
-		if j.adopt(&status.Peer{Clients: row.theirs, Problems: []status.Problem{{Code: "service_down"}}}); j.problems[0].Level != row.want {
+		j.adopt(&status.Peer{Clients: row.theirs, Problems: []status.Problem{{Code: "service_down"}}})
+		if j.problems[0].Level != row.want {
 			t.Errorf("%+v: got %s", row, j.problems[0].Level)
 		}
 	}

@@ -23,7 +23,8 @@ func TestOnlyKnownCommandsOfAgentsAreOffered(t *testing.T) {
 		{status.DiskFull, "df -h\nreboot", "df"},
 		{status.MemoryLow, "reboot", ""},
 	} {
-		j, m := &judge{Snapshot: &status.Snapshot{}, seen: map[identity]bool{}}, &status.Machine{Name: "rs1"}
+		j := &judge{Snapshot: &status.Snapshot{}, seen: map[identity]bool{}}
+		m := &status.Machine{Name: "rs1"}
 		m.Faults = []status.Fault{{Code: row.code, Values: status.Values{"command": row.sent, "command_zh": "forged", "machine_zh": "forged"}}}
 		j.faults(m)
 		p := j.problems[0]

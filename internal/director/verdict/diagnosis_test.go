@@ -17,7 +17,8 @@ func TestDiagnosisExplainsAServerThatIsDown(t *testing.T) {
 		}
 		j := &judge{Snapshot: newSite().Snapshot}
 		j.problems = []status.Problem{at(code, "192.0.2.11"), at(problem.ServerDown, "192.0.2.11"), at(problem.ServerDown, "192.0.2.12")}
-		if j.causes(); j.problems[1].Cause != j.problems[0].What || j.problems[2].Cause != "" {
+		j.causes()
+		if j.problems[1].Cause != j.problems[0].What || j.problems[2].Cause != "" {
 			t.Errorf("%s: got the causes %q and %q", code, j.problems[1].Cause, j.problems[2].Cause)
 		}
 	}
@@ -53,7 +54,8 @@ func TestAnswersARPLevel(t *testing.T) {
 	found := func(vip, tentative string) func(site) {
 		return func(s site) {
 			values := status.Values{"vip": vip, "machine": "rs1", problem.Tentative: tentative}
-			s.Clients, s.Diagnosis = status.ClientsSeen, []status.Problem{problem.Describe(problem.ServerAnswersARP, lately, values)}
+			s.Clients = status.ClientsSeen
+			s.Diagnosis = []status.Problem{problem.Describe(problem.ServerAnswersARP, lately, values)}
 		}
 	}
 	for _, row := range []struct {
@@ -63,7 +65,10 @@ func TestAnswersARPLevel(t *testing.T) {
 	}{
 		{"no clients", func(s site) { s.Clients = status.ClientsNone }, status.Critical},
 		{"clients", func(s site) { s.Clients = status.ClientsSeen }, status.Warning},
-		{"clients at the MASTER", func(s site) { s.Clients, s.peer.Clients = status.ClientsStandby, status.ClientsSeen }, status.Warning},
+		{"clients at the MASTER", func(s site) {
+			s.Clients = status.ClientsStandby
+			s.peer.Clients = status.ClientsSeen
+		}, status.Warning},
 		{"they still arrive", found("192.0.2.100", "true"), status.Warning},
 		{"they have stopped", found("192.0.2.100", ""), status.Critical},
 		{"those of another VIP have", found("192.0.2.101", ""), status.Warning},
@@ -72,7 +77,8 @@ func TestAnswersARPLevel(t *testing.T) {
 		s.fault(0, status.AnswersARP, arp)
 		row.edit(s)
 		problems := Of(s.Snapshot).Problems
-		if at := slices.IndexFunc(problems, func(p status.Problem) bool { return p.Code == status.AnswersARP }); at < 0 || problems[at].Level != row.want {
+		at := slices.IndexFunc(problems, func(p status.Problem) bool { return p.Code == status.AnswersARP })
+		if at < 0 || problems[at].Level != row.want {
 			t.Errorf("%s: got %v, want %s", row.name, problems, row.want)
 		}
 	}

@@ -30,7 +30,8 @@ func (j *judge) differences(peer *status.Peer) {
 	for _, d := range peer.Differences[:min(len(peer.Differences), mostDifferences)] {
 		values := status.Values{"service": d.Service, "peer": peer.Name, "having": own, "lacking": peer.Name}
 		if d.Here == "" {
-			values["having"], values["lacking"] = peer.Name, own
+			values["having"] = peer.Name
+			values["lacking"] = own
 		}
 		switch d.Setting {
 		case status.SettingService:

@@ -100,7 +100,8 @@ func (j *judge) routers() {
 // compare checks a virtual router's state against the peer directors' states. It detects two masters, or none, even if
 // no advert gets through and VRRP itself can't notice.
 func (j *judge) compare(r *status.RouterStatus) {
-	faulty, since := 0, r.Since
+	faulty := 0
+	since := r.Since
 	for i := range j.Peers {
 		peer := &j.Peers[i]
 		at := slices.IndexFunc(peer.VRRP, func(o status.PeerRouter) bool { return o.State == r.State && sameRouter(r, o) })

@@ -68,7 +68,8 @@ func (t *tracker) update(s *status.Snapshot) []status.Event {
 		is := t.problems[key]
 		is.Problem = p
 		if !is.raised && sleep.Elapsed(is.changed, s.At, delayOf(&p)) {
-			is.raised, raised = true, append(raised, raisedEvent(p))
+			is.raised = true
+			raised = append(raised, raisedEvent(p))
 		}
 		if is.raised {
 			is.changed = time.Time{}
@@ -104,7 +105,9 @@ func (t *tracker) clear(s *status.Snapshot, present []status.Problem, gone map[p
 // hiddenIn returns a function that reports whether a problem may have left the verdict without being resolved: its machine
 // has stopped answering, or its server is still down and another problem names it.
 func hiddenIn(s *status.Snapshot) func(*status.Problem) bool {
-	machines, directors, down := map[string]bool{}, map[string]bool{}, map[[2]string]bool{}
+	machines := map[string]bool{}
+	directors := map[string]bool{}
+	down := map[[2]string]bool{}
 	for i := range s.Machines {
 		machines[s.Machines[i].Name] = s.Machines[i].State != status.Answers
 	}

@@ -56,7 +56,8 @@ func TestProblemsOverTime(t *testing.T) {
 		change  func(site)
 		want    string
 	}
-	healthy, first := func(site) {}, func(s site) { s.down(0) }
+	healthy := func(site) {}
+	first := func(s site) { s.down(0) }
 	for name, steps := range map[string][]step{
 		"a blip":        {{1, first, ""}, {5, healthy, ""}},
 		"a short break": {{2, first, down}, {1, healthy, ""}, {5, first, ""}, {2, healthy, "Resolved: rs1 at 192.0.2.11:80 is down"}},
@@ -84,7 +85,8 @@ func TestProblemsOverTime(t *testing.T) {
 			for _, e := range tracker.follow(s, step.seconds) {
 				got = append(got, e.Message)
 			}
-			if at = s.At; strings.Join(got, "|") != step.want {
+			at = s.At
+			if strings.Join(got, "|") != step.want {
 				t.Errorf("%s, step %d: got %q, want %q", name, i, got, step.want)
 			}
 		}
@@ -95,7 +97,8 @@ func TestProblemsOverTime(t *testing.T) {
 func TestPartEmits(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s, events := newSite(), 0
+		s := newSite()
+		events := 0
 		for i := range 2 * mostProblems {
 			s.web.Servers = append(s.web.Servers, status.ServerStatus{Address: netip.MustParseAddrPort(fmt.Sprintf("198.51.100.%d:80", i)), Reason: "refused"})
 		}
@@ -114,7 +117,8 @@ func TestPartEmits(t *testing.T) {
 func TestWake(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		began, at := time.Now(), []time.Duration{}
+		began := time.Now()
+		at := []time.Duration{}
 		p := New(daemon.DirectorHost{Snapshot: func(context.Context) (*status.Snapshot, error) {
 			at = append(at, time.Since(began))
 			return newSite().Snapshot, nil

@@ -11,7 +11,8 @@ import (
 // logins adds what the console has reported of its directory.
 func (j *judge) logins() {
 	d := &j.Directory
-	if values := (status.Values{"servers": strings.Join(d.Down, ", ")}); len(d.Down) > 0 && d.Usable {
+	values := (status.Values{"servers": strings.Join(d.Down, ", ")})
+	if len(d.Down) > 0 && d.Usable {
 		j.add(problem.DirectoryServerDown, time.Time{}, values)
 	} else if len(d.Down) > 0 {
 		j.add(problem.DirectoryDown, time.Time{}, values)

@@ -12,7 +12,8 @@ func TestDirectoryFaults(t *testing.T) {
 	for want, faults := range map[status.Code]status.DirectoryFaults{
 		problem.DirectoryDown: {Down: down}, problem.DirectoryServerDown: {Down: down, Usable: true}, problem.DirectorySettings: {Usable: true, Settings: true},
 	} {
-		if v := Of(&status.Snapshot{Directory: faults}); v.Level != status.Warning || len(v.Problems) != 1 || v.Problems[0].Code != want {
+		v := Of(&status.Snapshot{Directory: faults})
+		if v.Level != status.Warning || len(v.Problems) != 1 || v.Problems[0].Code != want {
 			t.Errorf("got %+v, want %s", v, want)
 		}
 	}

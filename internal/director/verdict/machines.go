@@ -47,7 +47,8 @@ func (j *judge) faults(m *status.Machine) {
 // proxyFault adds a problem of a layer-7 proxy on a real server. It names the machine first, because a proxy's words don't.
 func (j *judge) proxyFault(m *status.Machine, f status.Fault) {
 	p := problem.Describe(f.Code, f.Since, fromAgent(m, f))
-	p.What, p.Chinese.What = m.Name+": "+p.What, m.Name+"："+p.Chinese.What
+	p.What = m.Name + ": " + p.What
+	p.Chinese.What = m.Name + "：" + p.Chinese.What
 	j.keep(p)
 }
 
@@ -75,7 +76,8 @@ func (j *judge) adopt(peer *status.Peer) {
 			continue
 		}
 		p := problem.Describe(theirs.Code, theirs.Since, onDirector(peer.Name, theirs.Values))
-		if p.Director = problem.OneLine(peer.Name); idle && p.Level == status.Critical && p.Code != problem.VIPOnBackup {
+		p.Director = problem.OneLine(peer.Name)
+		if idle && p.Level == status.Critical && p.Code != problem.VIPOnBackup {
 			p.Level = status.Warning
 		}
 		j.keep(p)

@@ -18,7 +18,8 @@ var (
 // offSince returns the machines on which nothing answers, with the time at which they were last seen. A machine that has
 // never had an agent must be unreachable, because a firewall may drop what comes to the agent's port.
 func (j *judge) offSince() map[*status.Machine]time.Time {
-	off, running := map[*status.Machine]time.Time{}, map[*status.Machine]bool{}
+	off := map[*status.Machine]time.Time{}
+	running := map[*status.Machine]bool{}
 	for i := range j.VirtualServers {
 		v := &j.VirtualServers[i]
 		for k := range v.Servers {
@@ -51,7 +52,8 @@ func (j *judge) machinesOff() {
 			continue
 		}
 		about := j.about(m)
-		code, level := problem.MachineOff, status.Warning
+		code := problem.MachineOff
+		level := status.Warning
 		values := status.Values{
 			"machine": m.Name, "address": m.Addresses[0].String(),
 			"reason": "neither its agent nor its services answer", "reason" + problem.InChinese: "它的 agent 和服务都没有响应",
@@ -60,12 +62,19 @@ func (j *judge) machinesOff() {
 			switch p := &j.problems[k]; {
 			case p.Level != status.Critical || p.Cause != "" || !about(p):
 			case p.Values["kind"] == noPrimary && p.Values["waits"] != "":
-				code, level, values["survivor"] = problem.FailoverWaits, p.Level, p.Values["machine"]
-				values["reason"], values["reason"+problem.InChinese] = p.Values["waits"], p.Values["waits"]
+				code = problem.FailoverWaits
+				level = p.Level
+				values["survivor"] = p.Values["machine"]
+				values["reason"] = p.Values["waits"]
+				values["reason"+problem.InChinese] = p.Values["waits"]
 			case p.Values["kind"] == noPrimary:
-				code, level, values["survivor"] = problem.PrimaryOff, p.Level, p.Values["machine"]
+				code = problem.PrimaryOff
+				level = p.Level
+				values["survivor"] = p.Values["machine"]
 			case level != status.Critical:
-				level, values["reason"], values["reason"+problem.InChinese] = p.Level, p.What, p.Chinese.What
+				level = p.Level
+				values["reason"] = p.What
+				values["reason"+problem.InChinese] = p.Chinese.What
 			}
 		}
 		cause := problem.Describe(code, since, values)
@@ -122,7 +131,8 @@ func (j *judge) onlyLoss(service string) (lost *status.Machine) {
 	for i := range j.VirtualServers {
 		v := &j.VirtualServers[i]
 		for k := 0; v.Name == service && k < len(v.Servers); k++ {
-			if m := j.names[v.Servers[k].Address.Addr()]; isDown(&v.Servers[k]) {
+			m := j.names[v.Servers[k].Address.Addr()]
+			if isDown(&v.Servers[k]) {
 				if lost != nil && lost != m {
 					return nil
 				}

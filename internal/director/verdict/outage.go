@@ -20,7 +20,8 @@ var linkStatesInChinese = map[status.LinkState]string{status.LinkDown: "已关�
 func outageValues(o *status.Outage) status.Values {
 	values := status.Values{"reason": o.Reason(), "reason" + problem.InChinese: "其真实服务器在这台调度器上未通过健康检查"}
 	if o.Link.Interface != "" {
-		values["interface"], values["reason"+problem.InChinese] = o.Link.Interface, o.Link.Interface+" "+linkStatesInChinese[o.Link.State]
+		values["interface"] = o.Link.Interface
+		values["reason"+problem.InChinese] = o.Link.Interface + " " + linkStatesInChinese[o.Link.State]
 	}
 	return values
 }

@@ -15,7 +15,8 @@ import (
 
 // fullNATMaster returns a MASTER that took over a minute ago from a director with priority 1.
 func fullNATMaster() *status.Snapshot {
-	now, vip := time.Now(), netip.MustParseAddrPort("192.0.2.100:80")
+	now := time.Now()
+	vip := netip.MustParseAddrPort("192.0.2.100:80")
 	since := now.Add(-time.Minute)
 	return &status.Snapshot{
 		At: now, Router: "lb2",
@@ -80,14 +81,20 @@ func TestOutages(t *testing.T) {
 		"a MASTER that waits": {status.Outage{}, 100, []found{{Code: problem.MassFailure}, {Code: problem.ServiceDown}}},
 	} {
 		s := fullNATMaster()
-		row.outage.Instances, row.outage.Services = []string{"VI_1"}, []string{"web"}
-		s.Outages, s.Holding, s.VRRP[0].Base, s.VRRP[0].LastAdvert = []status.Outage{row.outage}, true, row.base, nil
-		s.VirtualServers[0].Quorum, s.VirtualServers[0].Servers = false, []status.ServerStatus{{}}
+		row.outage.Instances = []string{"VI_1"}
+		row.outage.Services = []string{"web"}
+		s.Outages = []status.Outage{row.outage}
+		s.Holding = true
+		s.VRRP[0].Base = row.base
+		s.VRRP[0].LastAdvert = nil
+		s.VirtualServers[0].Quorum = false
+		s.VirtualServers[0].Servers = []status.ServerStatus{{}}
 		var got []found
 		for _, p := range Of(s).Problems {
 			f := found{Code: p.Code, Cause: p.Cause}
 			if p.Code == problem.ServerLinkDead || p.Code == problem.GivesWay {
-				f.Why, f.Chinese = p.Why, p.Chinese.Why
+				f.Why = p.Why
+				f.Chinese = p.Chinese.Why
 			}
 			got = append(got, f)
 		}

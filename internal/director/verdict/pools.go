@@ -68,8 +68,10 @@ func (j *judge) lostQuorum(v *status.VirtualStatus) *status.ServerStatus {
 	case v.Sum > 0 && v.Sorry == nil:
 		j.add(problem.QuorumLost, since, weights)
 	case last != nil:
-		code, values := problem.ServiceDown, j.names.values(v, last)
-		if values["reason"] = whyDown(last); v.Sorry != nil {
+		code := problem.ServiceDown
+		values := j.names.values(v, last)
+		values["reason"] = whyDown(last)
+		if v.Sorry != nil {
 			code = problem.SorryServes
 		}
 		j.add(code, cmp.Or(since, j.Started), values)
@@ -105,9 +107,11 @@ func (j *judge) server(v *status.VirtualStatus, rs *status.ServerStatus) {
 	switch m := j.names[rs.Address.Addr()]; {
 	case rs.Override != nil && rs.Override.Disabled: // it may well be down during its maintenance
 		values := j.names.values(v, rs)
-		values["by"], values["reason"] = rs.Override.By, rs.Override.Reason
+		values["by"] = rs.Override.By
+		values["reason"] = rs.Override.Reason
 		if rs.Override.Drained {
-			values["state"], values["state"+problem.InChinese] = "drained", "排空"
+			values["state"] = "drained"
+			values["state"+problem.InChinese] = "排空"
 		}
 		j.add(problem.ServerDisabled, rs.Override.At, values)
 	case isDown(rs):

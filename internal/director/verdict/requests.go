@@ -27,7 +27,8 @@ func (j *judge) requests() {
 // another result or sender, or for all servers instead of one, or the other way round.
 func stillFails(was *status.Problem, present []status.Problem) bool {
 	return problem.IsRequestFailure(was.Code) && slices.ContainsFunc(present, func(p status.Problem) bool {
-		before, server := was.Values["address"], p.Values["address"]
+		before := was.Values["address"]
+		server := p.Values["address"]
 		return problem.IsRequestFailure(p.Code) && p.Values["service"] == was.Values["service"] && (before == "" || server == "" || before == server)
 	})
 }

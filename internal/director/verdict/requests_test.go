@@ -10,20 +10,24 @@ import (
 )
 
 func TestRequests(t *testing.T) {
-	server, now := netip.MustParseAddr("192.0.2.11"), time.Now()
+	server := netip.MustParseAddr("192.0.2.11")
+	now := time.Now()
 	s := &status.Snapshot{At: now, ClientChecks: []status.ClientCheck{{
 		Service: netip.MustParseAddrPort("192.0.2.100:80"), URL: "http://a/",
 		Failures: []status.RequestFailure{{From: "lvs2", Server: server, Progress: checker.Progress{Stage: checker.WrongStatus, Status: 500}}},
 	}}}
 	for _, name := range []string{"192.0.2.11", "rs1"} {
-		if v := Of(s); v.Level != status.Critical || v.Problems[0].What != "http://a/ returns status 500 through 192.0.2.100:80 (server "+name+")" {
+		v := Of(s)
+		if v.Level != status.Critical || v.Problems[0].What != "http://a/ returns status 500 through 192.0.2.100:80 (server "+name+")" {
 			t.Errorf("got %+v", v)
 		}
 		s.Machines = []status.Machine{{Name: "rs1", Addresses: []netip.Addr{server}}}
 	}
-	s.VirtualServers, s.Clients = make([]status.VirtualStatus, 1), status.ClientsNone
+	s.VirtualServers = make([]status.VirtualStatus, 1)
+	s.Clients = status.ClientsNone
 	for age, want := range map[time.Duration]status.Clients{time.Minute: status.ClientsSeen, 5 * time.Minute: status.ClientsNone} {
-		if s.ClientChecks[0].Passed = now.Add(-age); Of(s).Clients != want {
+		s.ClientChecks[0].Passed = now.Add(-age)
+		if Of(s).Clients != want {
 			t.Errorf("a request passed %v ago: got %q", age, Of(s).Clients)
 		}
 	}

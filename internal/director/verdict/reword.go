@@ -50,7 +50,8 @@ const noPrimary = "NO_PRIMARY"
 // splitPause separates the reason for paused deletions from the commands that end the pause.
 func splitPause(values status.Values) {
 	set := func(name, english, chinese string, args ...any) {
-		values[name], values[name+problem.InChinese] = fmt.Sprintf(english, args...), fmt.Sprintf(chinese, args...)
+		values[name] = fmt.Sprintf(english, args...)
+		values[name+problem.InChinese] = fmt.Sprintf(chinese, args...)
 	}
 	n := deletions.FindStringSubmatch(values["reason"])
 	if n == nil {

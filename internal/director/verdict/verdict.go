@@ -22,7 +22,8 @@ func Of(s *status.Snapshot) status.Verdict {
 	problems = shorten(problems)
 	v := status.Verdict{Level: status.OK, Sentence: healthySentence(s), Problems: problems, More: all - len(problems), Clients: clientsOf(s)}
 	if all > 0 {
-		if v.Level = v.Problems[0].Level; v.Level != status.Notice {
+		v.Level = v.Problems[0].Level
+		if v.Level != status.Notice {
 			v.Sentence = Sentence(s.At, &v.Problems[0])
 		}
 	}
@@ -73,8 +74,10 @@ func onDirector(name string, values status.Values) status.Values {
 	all := status.Values{}
 	maps.Copy(all, values)
 	delete(all, "director"+problem.InChinese)
-	if all["director"] = name; name == "" {
-		all["director"], all["director"+problem.InChinese] = "this director", "本调度器"
+	all["director"] = name
+	if name == "" {
+		all["director"] = "this director"
+		all["director"+problem.InChinese] = "本调度器"
 	}
 	return all
 }

@@ -26,7 +26,8 @@ type site struct {
 }
 
 func newSite() site {
-	start, vips := now.Add(-time.Hour), []netip.Addr{netip.MustParseAddr("192.0.2.100")}
+	start := now.Add(-time.Hour)
+	vips := []netip.Addr{netip.MustParseAddr("192.0.2.100")}
 	answers := status.Contact{State: status.Answers, LastSeen: now}
 	s := &status.Snapshot{
 		At: now, Started: start, VirtualServers: []status.VirtualStatus{{Name: "web", Quorum: true, Sum: 2, Needed: 1}},
@@ -50,7 +51,9 @@ func (s site) out(i int) *status.ServerStatus {
 
 func (s site) down(i int) *status.ServerStatus {
 	rs := s.out(i)
-	rs.Alive, rs.Since, rs.Reason = false, lately.Add(time.Duration(i)*time.Second), "refused"
+	rs.Alive = false
+	rs.Since = lately.Add(time.Duration(i) * time.Second)
+	rs.Reason = "refused"
 	return rs
 }
 
@@ -84,7 +87,11 @@ var cases = []struct {
 	{"LRO", func(s site) { s.Hooks.LRO = []string{"eth0"} }, "warning lro_on", ""},
 	{"ha_suspend", func(s site) { s.down(0); s.down(1); s.web.Suspended = true }, "ok", ""},
 	{"no quorum", func(s site) { s.web.Needed = 2; s.down(0) }, "warning server_down quorum_lost", ""},
-	{"sorry", func(s site) { s.web.Needed, s.web.Sorry = 2, &status.SorryStatus{}; s.down(0) }, "critical sorry_serves", ""},
+	{"sorry", func(s site) {
+		s.web.Needed = 2
+		s.web.Sorry = &status.SorryStatus{}
+		s.down(0)
+	}, "critical sorry_serves", ""},
 	{"maintenance", func(s site) { s.down(0).Override = disabled }, "notice server_disabled", "All is well: the virtual server is up."},
 	{"all disabled", func(s site) { s.out(0).Override, s.out(1).Override = disabled, disabled }, "critical service_empty server_disabled server_disabled", ""},
 	{"both want to leave", func(s site) {
@@ -94,20 +101,36 @@ var cases = []struct {
 		s.Machines[1].LeavingSince, s.Machines[1].KeepsRoles, s.out(0).Standby = lately, true, true
 	}, "ok", ""},
 	{"the last web server keeps its roles", func(s site) {
-		s.Machines[1].LeavingSince, s.Machines[1].KeepsRoles = lately, true
+		s.Machines[1].LeavingSince = lately
+		s.Machines[1].KeepsRoles = true
 	}, "warning server_needed", ""},
 	{"two masters that hear nothing", func(s site) { s.peer.VRRP[0].State = "MASTER" }, "critical two_masters", ""},
-	{"a takeover a moment ago", func(s site) { s.peer.VRRP[0].State, s.VRRP[0].Since = "MASTER", now }, "ok", ""},
-	{"the old master is dead", func(s site) { s.peer.VRRP[0].State, s.peer.State = "MASTER", status.Silent }, "warning director_silent", ""},
-	{"both in FAULT", func(s site) { s.peer.VRRP[0].State, s.VRRP[0].State = "FAULT", "FAULT" }, "critical no_master vrrp_fault", ""},
+	{"a takeover a moment ago", func(s site) {
+		s.peer.VRRP[0].State = "MASTER"
+		s.VRRP[0].Since = now
+	}, "ok", ""},
+	{"the old master is dead", func(s site) {
+		s.peer.VRRP[0].State = "MASTER"
+		s.peer.State = status.Silent
+	}, "warning director_silent", ""},
+	{"both in FAULT", func(s site) {
+		s.peer.VRRP[0].State = "FAULT"
+		s.VRRP[0].State = "FAULT"
+	}, "critical no_master vrrp_fault", ""},
 	{"every alarm", func(s site) {
 		for _, p := range vrrp.Problems {
 			s.VRRP[0].Alarms = append(s.VRRP[0].Alarms, status.AlarmStatus{Problem: p})
 		}
 	}, "critical no_master two_masters vip_misplaced other_addresses", ""},
 	{"the director itself", func(s site) {
-		s.Unsynced, s.Holding, s.StateFileError, s.Reload.Error, s.DataPathError = true, true, "full", "line 3", "gone"
-		s.BFD, s.Parts, s.VRRP[0].Handover = []status.NeighbourStatus{{}}, []status.PartStatus{{State: "stuck"}}, &status.StandStatus{}
+		s.Unsynced = true
+		s.Holding = true
+		s.StateFileError = "full"
+		s.Reload.Error = "line 3"
+		s.DataPathError = "gone"
+		s.BFD = []status.NeighbourStatus{{}}
+		s.Parts = []status.PartStatus{{State: "stuck"}}
+		s.VRRP[0].Handover = &status.StandStatus{}
 	}, "critical datapath_frozen mass_failure bfd_down part_failed reload_refused state_unsaved vrrp_stands_back sync_off", ""},
 	{"no data path", func(s site) { s.Hooks.Error = "the data path is not loaded" }, "critical not_forwarding", ""},
 	{"no default route", func(s site) { s.Hooks.NoDefaultRoute = []string{"IPv4"} }, "warning no_default_route", ""},
@@ -126,7 +149,10 @@ var cases = []struct {
 		`rs2 answers ARP for the VIP 192.0.2.100 (since 02:59:00): clients can bypass the director; run "sysctl -w net.ipv4.conf.all.arp_ignore=1" on rs2.`,
 	},
 	{"old faults", func(s site) { s.fault(1, status.AnswersARP, arp); s.Machines[1].State = status.Silent }, "warning agent_silent", ""},
-	{"no contact", func(s site) { s.Machines[0].State, s.Machines[1].State = status.Unheard, status.Refused }, "warning machine_refused agent_missing", ""},
+	{"no contact", func(s site) {
+		s.Machines[0].State = status.Unheard
+		s.Machines[1].State = status.Refused
+	}, "warning machine_refused agent_missing", ""},
 	{"codes that are not an agent's", func(s site) { s.fault(0, problem.TwoMasters, nil); s.fault(0, "later", nil) }, "ok", ""},
 	{"two agents see one fault", func(s site) {
 		s.fault(0, status.DatabaseAtRisk, lagging)
@@ -172,7 +198,8 @@ func TestWorstSurvivesTheLimit(t *testing.T) {
 		s.LeftOut = append(s.LeftOut, status.LeftOut{Where: fmt.Sprint(i)})
 	}
 	s.fault(1, status.AnswersARP, arp)
-	if v := Of(s.Snapshot); len(v.Problems) != 100 || v.More != 51 || v.Problems[0].Code != status.AnswersARP {
+	v := Of(s.Snapshot)
+	if len(v.Problems) != 100 || v.More != 51 || v.Problems[0].Code != status.AnswersARP {
 		t.Errorf("%d problems and %d more: %s", len(v.Problems), v.More, v.Sentence)
 	}
 }

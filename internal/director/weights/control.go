@@ -71,7 +71,8 @@ func step(was []control, readings []reading) (is []control, others []float64) {
 	for i, r := range readings {
 		sizes, loads = sizes+size(i), loads+size(i)*r.load
 	}
-	is, others = slices.Clone(was), make([]float64, len(was))
+	is = slices.Clone(was)
+	others = make([]float64, len(was))
 	for i, r := range readings {
 		others[i] = math.NaN()
 		if sizes > size(i) {
@@ -120,12 +121,14 @@ func (c *control) observe(own, others float64) {
 		c.regrets = max(0, c.regrets-1)
 	}
 	c.trial = max(0, c.trial-1)
-	if c.seen++; c.seen == 1 { // it was partly measured at the level before
+	c.seen++
+	if c.seen == 1 { // it was partly measured at the level before
 		return
 	}
 	c.recent.add(own, others, min(c.seen-1, 2*lowerAfter))
 	c.lasting.add(own, others, min(c.seen-1, probeAfter/2))
-	if c.over++; !overloaded(own, others) {
+	c.over++
+	if !overloaded(own, others) {
 		c.over = 0
 	}
 	switch {
@@ -139,7 +142,8 @@ func (c *control) observe(own, others float64) {
 // lower aims at the others' load, assuming that a server's load is proportional to its weight.
 func (c *control) lower() {
 	if c.trial > 0 {
-		c.trial, c.regrets = 0, min(c.regrets+1, mostRegrets)
+		c.trial = 0
+		c.regrets = min(c.regrets+1, mostRegrets)
 	}
 	level := int(math.Round(float64(c.level) * max(calm, c.recent.others) / c.recent.own))
 	c.moveTo(min(max(level, (c.level+1)/2), c.level-1))
@@ -148,7 +152,8 @@ func (c *control) lower() {
 // raise goes as far as the server is expected to stay calm, or no busier than the others. That expectation is too
 // cautious if some of its load does not come from the pool, so a calm server also rises by one level now and then.
 func (c *control) raise() {
-	own, goal := max(c.recent.own, c.lasting.own, 0.01), max(calm, c.lasting.others)
+	own := max(c.recent.own, c.lasting.own, 0.01)
+	goal := max(calm, c.lasting.others)
 	if own <= goal/3 { // whatever overloaded it is over
 		c.regrets = 0
 	} else if c.seen <= 2*raiseAfter<<c.regrets {

@@ -74,16 +74,20 @@ func (p *Part) round(ctx context.Context, now time.Time, was map[status.ServerID
 		return nil, err
 	}
 	reports := p.reports(now)
-	is, weights := map[status.ServerID]*server{}, map[status.ServerID]status.LoadWeight{}
+	is := map[status.ServerID]*server{}
+	weights := map[status.ServerID]status.LoadWeight{}
 	var events []status.Event
 	for _, targets := range pools {
-		controls, readings := make([]control, len(targets)), make([]reading, len(targets))
+		controls := make([]control, len(targets))
+		readings := make([]reading, len(targets))
 		for i, t := range targets {
 			s := was[t.ID]
 			if s == nil {
 				s = &server{control: newControl()}
 			}
-			is[t.ID], controls[i], readings[i] = s, s.control, s.read(t, reports[t.Address])
+			is[t.ID] = s
+			controls[i] = s.control
+			readings[i] = s.read(t, reports[t.Address])
 		}
 		controls, others := step(controls, readings)
 		for i, t := range targets {

@@ -49,8 +49,10 @@ func (s *scene) SetLoadWeights(_ context.Context, weights map[status.ServerID]st
 func (s *scene) machines() []status.Machine {
 	usage, second := s.report(s.second(), new(status.LoadTarget))
 	machines := []status.Machine{{Addresses: []netip.Addr{a.Address}}, {Addresses: []netip.Addr{b.Address}}}
-	machines[0].Usage, machines[0].LastSeen = &status.Usage{CPU: 0.3}, time.Now()
-	machines[1].Usage, machines[1].LastSeen = usage, s.began.Add(time.Duration(second)*time.Second)
+	machines[0].Usage = &status.Usage{CPU: 0.3}
+	machines[0].LastSeen = time.Now()
+	machines[1].Usage = usage
+	machines[1].LastSeen = s.began.Add(time.Duration(second) * time.Second)
 	return machines
 }
 

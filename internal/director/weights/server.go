@@ -75,10 +75,13 @@ func (s *server) events(now time.Time, t status.LoadTarget) []status.Event {
 	e := status.Event{Kind: status.KindLoad, VirtualServer: t.ID.VirtualServer, RealServer: t.ID.RealServer}
 	switch {
 	case s.level < full && !s.announced:
-		e.State, e.Level, e.Reason = "LOWERED", slog.LevelWarn, s.cause.String()
+		e.State = "LOWERED"
+		e.Level = slog.LevelWarn
+		e.Reason = s.cause.String()
 		e.Message = fmt.Sprintf("Lowering the weight of service %s of VS %s", e.RealServer, e.VirtualServer)
 	case s.level == full && s.announced && (s.report.usage == nil || t.Fixed || now.Sub(s.changed) >= restoredAfter):
-		e.State, e.Level = "RESTORED", slog.LevelInfo
+		e.State = "RESTORED"
+		e.Level = slog.LevelInfo
 		e.Message = fmt.Sprintf("Service %s of VS %s has its full weight", e.RealServer, e.VirtualServer)
 		if s.report.usage == nil {
 			e.Reason = "its load reports have stopped"

@@ -34,18 +34,24 @@ func (s site) run(seed uint64) (r result) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	controls := slices.Repeat([]control{newControl()}, len(s.speeds(0)))
 	n := len(controls)
-	freeAt, weights := make([]float64, n), make([]int32, n)
+	freeAt := make([]float64, n)
+	weights := make([]int32, n)
 	var loads [][]float64
 	var histogram [1000]int // of latencies, in steps of 2.5 ms
 	var wrr schedule.WRR
-	at, next, requests := 0.0, 0, 0
+	at := 0.0
+	next := 0
+	requests := 0
 	for second := range seconds {
-		speeds, load := s.speeds(second), make([]float64, n)
+		speeds := s.speeds(second)
+		load := make([]float64, n)
 		load[n-1] = s.background
 		levels := make([]int, n)
 		for i, c := range controls {
-			if levels[i] = c.level; weights[i] != int32(c.level) {
-				weights[i], next = int32(c.level), 0
+			levels[i] = c.level
+			if weights[i] != int32(c.level) {
+				weights[i] = int32(c.level)
+				next = 0
 				wrr = wrr.Changed(weights)
 			}
 		}
@@ -76,7 +82,8 @@ func (s site) run(seed uint64) (r result) {
 		controls, _ = step(controls, readings)
 	}
 	for i, sum := 0, 0; sum < requests*99/100; i++ {
-		sum, r.p99 = sum+histogram[i], float64(i+1)/400
+		sum = sum + histogram[i]
+		r.p99 = float64(i+1) / 400
 	}
 	return r
 }
@@ -85,11 +92,13 @@ func (s site) run(seed uint64) (r result) {
 func pick(wrr *schedule.WRR, next *int, weights []int32) int {
 	for {
 		if *next == len(weights) {
-			if *next, wrr.Current = 0, wrr.Current-wrr.Step; wrr.Current <= 0 {
+			*next, wrr.Current = 0, wrr.Current-wrr.Step
+			if wrr.Current <= 0 {
 				wrr.Current = wrr.Maximum
 			}
 		}
-		if *next++; weights[*next-1] >= wrr.Current {
+		*next++
+		if weights[*next-1] >= wrr.Current {
 			return *next - 1
 		}
 	}
@@ -154,8 +163,11 @@ func TestSimulation(t *testing.T) {
 				plain := row.site
 				plain.fixed = true
 				got := row.site.run(seed)
-				ratio, turns, levels := got.p99/plain.run(seed).p99, got.turns(t), got.levels[seconds-1]
-				if last := levels[len(levels)-1]; ratio > row.ratio || turns > row.turns || last < row.least || last > row.most {
+				ratio := got.p99 / plain.run(seed).p99
+				turns := got.turns(t)
+				levels := got.levels[seconds-1]
+				last := levels[len(levels)-1]
+				if ratio > row.ratio || turns > row.turns || last < row.least || last > row.most {
 					t.Errorf("seed %d: p99 is %.2f times that of fixed weights, with %d turns and the levels %v; want at most %.2f and %d, and %d to %d",
 						seed, ratio, turns, levels, row.ratio, row.turns, row.least, row.most)
 				}

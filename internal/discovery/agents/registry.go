@@ -48,7 +48,8 @@ type known struct {
 func New(session *cluster.Session, folder string) (*Registry, error) {
 	r := &Registry{session: session, path: filepath.Join(folder, "offers.json")}
 	var err error
-	if r.known, err = discovery.Load[known](r.path); r.known.Offers == nil {
+	r.known, err = discovery.Load[known](r.path)
+	if r.known.Offers == nil {
 		r.known.Offers = map[string]Offer{}
 	}
 	return r, err
@@ -59,7 +60,8 @@ func (r *Registry) Watch(ctx context.Context, name string) iter.Seq[discovery.Li
 	return func(yield func(discovery.Listing) bool) {
 		ctx, stop := context.WithCancel(ctx)
 		defer stop()
-		states, documents := pump(ctx, r.session.Store().Watch(ctx, prefix)), pump(ctx, r.session.Follow(ctx, forgottenDocument))
+		states := pump(ctx, r.session.Store().Watch(ctx, prefix))
+		documents := pump(ctx, r.session.Follow(ctx, forgottenDocument))
 		ticks := time.Tick(rosterEvery)
 		var state store.State
 		var machines []cluster.Machine
@@ -72,11 +74,13 @@ func (r *Registry) Watch(ctx context.Context, name string) iter.Seq[discovery.Li
 			r.takeForgotten(doc)
 		}
 		for changed := true; ; {
-			if latest := r.session.Roster().Machines; changed || !slices.EqualFunc(latest, machines, sameMachine) {
+			latest := r.session.Roster().Machines
+			if changed || !slices.EqualFunc(latest, machines, sameMachine) {
 				machines = latest
 				err := r.take(state.Values, machines)
 				listing := r.list(name, machines)
-				if listing.Err = cmp.Or(state.Err, err); !yield(listing) {
+				listing.Err = cmp.Or(state.Err, err)
+				if !yield(listing) {
 					return
 				}
 			}
@@ -132,7 +136,8 @@ func (r *Registry) take(values []store.Value, machines []cluster.Machine) error 
 			continue
 		}
 		if m, o, err := verify(r.session, v); err == nil && o.Serial > r.known.Offers[m.ID].Serial {
-			r.known.Offers[m.ID], r.unsaved = o, true
+			r.known.Offers[m.ID] = o
+			r.unsaved = true
 		}
 	}
 	maps.DeleteFunc(r.known.Offers, func(id string, _ Offer) bool { return !members[Key(id)] })
@@ -154,17 +159,20 @@ func (r *Registry) takeForgotten(doc cluster.Document) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !maps.Equal(forgotten, r.known.Forgotten) {
-		r.known.Forgotten, r.unsaved = forgotten, true
+		r.known.Forgotten = forgotten
+		r.unsaved = true
 	}
 }
 
 func (r *Registry) list(name string, machines []cluster.Machine) (l discovery.Listing) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	now, withdrawn := time.Now(), map[string]discovery.Server{}
+	now := time.Now()
+	withdrawn := map[string]discovery.Server{}
 	for _, m := range machines {
 		o := r.known.Offers[m.ID]
-		if run, forgotten := r.known.Forgotten[forgottenKey(name, m.ID)]; forgotten && o.Run <= run || !MayOffer(m) {
+		run, forgotten := r.known.Forgotten[forgottenKey(name, m.ID)]
+		if forgotten && o.Run <= run || !MayOffer(m) {
 			continue
 		}
 		s := discovery.Server{Address: m.Address.Addr(), ID: m.ID, By: m.Name}
@@ -173,7 +181,9 @@ func (r *Registry) list(name string, machines []cluster.Machine) (l discovery.Li
 			withdrawn[m.ID] = s
 			continue
 		}
-		s.Since, s.Seen, s.Away = notAfter(since, now), notAfter(o.At, now), o.Away
+		s.Since = notAfter(since, now)
+		s.Seen = notAfter(o.At, now)
+		s.Away = o.Away
 		l.Servers = append(l.Servers, s)
 	}
 	l.Removed = func(s discovery.Server) bool { return withdrawn[s.ID].Address != s.Address }
@@ -205,7 +215,8 @@ func (r *Registry) Forget(ctx context.Context, name string, s discovery.Server) 
 		}
 		forgotten[forgottenKey(name, s.ID)] = run
 		data, _ := json.Marshal(forgotten) // texts and numbers
-		if _, err = r.session.Write(ctx, forgottenDocument, data, previous); !errors.Is(err, store.ErrChanged) {
+		_, err = r.session.Write(ctx, forgottenDocument, data, previous)
+		if !errors.Is(err, store.ErrChanged) {
 			return err
 		}
 	}

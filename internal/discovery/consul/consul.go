@@ -65,7 +65,8 @@ func (r *Registry) follow(ctx context.Context, send func(discovery.Listing)) err
 			listing.Skipped = append(listing.Skipped, "Consul hides some instances: the token may not read their nodes")
 		}
 		send(listing)
-		if wait = r.wait; listing.Err != nil {
+		wait = r.wait
+		if listing.Err != nil {
 			wait = min(wait, emptyWait)
 		}
 		if next < index { // Consul has lost its state
@@ -82,7 +83,8 @@ func (r *Registry) follow(ctx context.Context, send func(discovery.Listing)) err
 // query returns the instances once Consul's index has passed index, or the wait is over. With index 0 it does not wait.
 func (r *Registry) query(ctx context.Context, client *fetch.Client, index uint64, wait time.Duration) ([]byte, http.Header, error) {
 	// No "passing": it would also drop instances with a warning, and break the connections of those that it drops.
-	values, limit := url.Values{}, r.timeout
+	values := url.Values{}
+	limit := r.timeout
 	if r.source.Datacenter != "" {
 		values.Set("dc", r.source.Datacenter)
 	}

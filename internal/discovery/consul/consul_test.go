@@ -62,7 +62,9 @@ type agent struct {
 func (a *agent) set(index uint64, server int, frozen bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.index, a.body, a.frozen = index, "["+at(server, "", "")+"]", frozen
+	a.index = index
+	a.body = "[" + at(server, "", "") + "]"
+	a.frozen = frozen
 }
 
 func (a *agent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -74,7 +76,9 @@ func (a *agent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	wait, _ := time.ParseDuration(r.FormValue("wait"))
 	for begin := time.Now(); r.Context().Err() == nil; time.Sleep(5 * time.Millisecond) {
 		a.mu.Lock()
-		index, body, frozen := a.index, a.body, a.frozen
+		index := a.index
+		body := a.body
+		frozen := a.frozen
 		a.mu.Unlock()
 		if !frozen && (index > after || time.Since(begin) > wait) {
 			w.Header().Set("X-Consul-Index", fmt.Sprint(index))
@@ -85,7 +89,8 @@ func (a *agent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestWatch(t *testing.T) {
-	a, token := &agent{}, filepath.Join(t.TempDir(), "token")
+	a := &agent{}
+	token := filepath.Join(t.TempDir(), "token")
 	server := httptest.NewServer(a)
 	t.Cleanup(server.Close)
 	write := func(text string) {
@@ -96,7 +101,8 @@ func TestWatch(t *testing.T) {
 	write("old")
 	a.set(50, 1, false)
 	r := New(&discoverconf.ConsulSource{Server: server.URL + "/", Service: "web", Datacenter: "east", HTTPClient: discoverconf.HTTPClient{TokenFile: token}})
-	r.wait, r.timeout = 100*time.Millisecond, 200*time.Millisecond
+	r.wait = 100 * time.Millisecond
+	r.timeout = 200 * time.Millisecond
 	await := discoverytest.Watch(t, r)
 	await("failed: ask Consul for web: the server answers 403 Forbidden")
 	write("good\n")

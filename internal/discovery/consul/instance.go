@@ -94,7 +94,10 @@ func (i *instance) server() (s discovery.Server, err error) {
 	if weight < 0 || weight > math.MaxUint16 {
 		return s, fmt.Errorf("expected a weight up to 65535, not %d", weight)
 	}
-	s.Port, s.Weight, s.HasWeight, s.By = uint16(i.Service.Port), int32(weight), true, i.Node.Node
+	s.Port = uint16(i.Service.Port)
+	s.Weight = int32(weight)
+	s.HasWeight = true
+	s.By = i.Node.Node
 	return s, nil
 }
 

@@ -36,7 +36,8 @@ func (r registry) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listin
 	return discovery.Poll(ctx, func() (*discovery.Listing, time.Duration) {
 		l, ttl, err := r.list(ctx)
 		if err != nil {
-			l, ttl = discovery.Failed(err), 0
+			l = discovery.Failed(err)
+			ttl = 0
 		} else {
 			l = earlier.complete(l, time.Now(), ttl)
 		}
@@ -75,7 +76,8 @@ func (r registry) services(ctx context.Context, res *resolver) (l discovery.List
 	if len(records) == 0 {
 		return l, nil
 	}
-	addresses, failures := make([][]netip.Addr, len(records)), make([]error, len(records))
+	addresses := make([][]netip.Addr, len(records))
+	failures := make([]error, len(records))
 	var lookups errgroup.Group
 	lookups.SetLimit(parallelLookups)
 	var total atomic.Int64 // each of thousands of targets can have thousands of addresses

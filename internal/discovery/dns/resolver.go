@@ -88,7 +88,8 @@ func (r *resolver) ask(ctx context.Context, name, kind string) (*dns.Msg, error)
 func (r *resolver) use(servers []netip.AddrPort, proof *dns.Msg) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.servers, r.proof = servers, proof
+	r.servers = servers
+	r.proof = proof
 }
 
 // stillAnswers reports whether a server answers an earlier question again. Then its silence is about one name: a resolver may
@@ -96,7 +97,9 @@ func (r *resolver) use(servers []netip.AddrPort, proof *dns.Msg) {
 func (r *resolver) stillAnswers(ctx context.Context) bool {
 	r.mu.Lock()
 	r.lame++
-	servers, proof, lame := r.servers, r.proof, r.lame
+	servers := r.servers
+	proof := r.proof
+	lame := r.lame
 	r.mu.Unlock()
 	if proof == nil || lame > maxLame {
 		return false
@@ -158,7 +161,8 @@ func (r *resolver) answers(section []dns.RR, name string) (found []dns.RR) {
 				found = append(found, rr)
 			}
 		}
-		if name = alias; alias == "" {
+		name = alias
+		if alias == "" {
 			break
 		}
 	}

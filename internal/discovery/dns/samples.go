@@ -40,7 +40,8 @@ func (s *samples) complete(l discovery.Listing, now time.Time, ttl time.Duration
 	}
 	s.count(l.Servers, now, ttl)
 	misses := window
-	if l.Sampled = s.swaps >= leastSwaps; l.Sampled {
+	l.Sampled = s.swaps >= leastSwaps
+	if l.Sampled {
 		misses = min(window*len(s.seen)/len(l.Servers), mostMisses)
 	}
 	maps.DeleteFunc(s.seen, func(_ netip.AddrPort, e sighting) bool { return s.answers-e.answer >= misses })
@@ -54,16 +55,22 @@ func (s *samples) complete(l discovery.Listing, now time.Time, ttl time.Duration
 
 // count records an answer.
 func (s *samples) count(servers []discovery.Server, now time.Time, ttl time.Duration) {
-	sameLength, added, returned := len(servers) == s.length, false, false
+	sameLength := len(servers) == s.length
+	added := false
+	returned := false
 	for i := range servers {
 		e, known := s.seen[servers[i].Endpoint()]
-		added, returned = added || e.answer < s.answers, returned || known && e.answer < s.answers
+		added = added || e.answer < s.answers
+		returned = returned || known && e.answer < s.answers
 	}
 	if added || !sameLength || !now.Before(s.expires) {
-		s.answers, s.length, s.expires = s.answers+1, len(servers), now.Add(ttl)
+		s.answers = s.answers + 1
+		s.length = len(servers)
+		s.expires = now.Add(ttl)
 	}
 	if sameLength && returned {
-		s.swaps, s.lastSwap = s.swaps+1, s.answers
+		s.swaps = s.swaps + 1
+		s.lastSwap = s.answers
 	} else if s.answers-s.lastSwap >= window {
 		s.swaps = 0
 	}

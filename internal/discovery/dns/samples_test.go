@@ -22,7 +22,8 @@ func feed(s *samples, now time.Time, letters string) string {
 	for _, server := range l.Servers {
 		got = append(got, server.Address.As4()[3])
 	}
-	if slices.Sort(got); l.Sampled {
+	slices.Sort(got)
+	if l.Sampled {
 		got = append(got, '*')
 	}
 	return string(got)
@@ -47,9 +48,11 @@ func TestSamples(t *testing.T) {
 		{"one went long before", "az" + strings.Repeat(" ab", window) + " bc ac ab", time.Minute, "abc*"},
 	} {
 		var s samples
-		got, now := "", time.Unix(1e9, 0)
+		got := ""
+		now := time.Unix(1e9, 0)
 		for answer := range strings.FieldsSeq(row.answers) {
-			got, now = feed(&s, now, strings.Trim(answer, "-")), now.Add(row.pause)
+			got = feed(&s, now, strings.Trim(answer, "-"))
+			now = now.Add(row.pause)
 		}
 		if got != row.want {
 			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
@@ -60,7 +63,9 @@ func TestSamples(t *testing.T) {
 func TestEightOfMany(t *testing.T) {
 	const all = "abcdefghijklmnopqrstuvwxyz"
 	var s samples
-	random, letters, last := rand.New(rand.NewPCG(1, 2)), []byte(all), map[byte]int{}
+	random := rand.New(rand.NewPCG(1, 2))
+	letters := []byte(all)
+	last := map[byte]int{}
 	for i := range 500 {
 		random.Shuffle(len(letters), func(a, b int) { letters[a], letters[b] = letters[b], letters[a] })
 		got := feed(&s, time.Time{}, string(letters[:8]))

@@ -139,7 +139,8 @@ func (c *Client) dialTLS(ctx context.Context, network, address string) (net.Conn
 		if err != nil {
 			return nil, err
 		}
-		if settings.RootCAs = x509.NewCertPool(); !settings.RootCAs.AppendCertsFromPEM(text) {
+		settings.RootCAs = x509.NewCertPool()
+		if !settings.RootCAs.AppendCertsFromPEM(text) {
 			return nil, fmt.Errorf("%s: expected a certificate in PEM", file)
 		}
 	}

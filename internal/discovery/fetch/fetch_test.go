@@ -32,7 +32,9 @@ func TestClient(t *testing.T) {
 			fmt.Fprint(w, r.Proto, " ", len(r.TLS.PeerCertificates), " ", r.Header.Get("Authorization"))
 		}
 	}))
-	server.EnableHTTP2, server.TLS, server.Config.ErrorLog = true, &tls.Config{ClientAuth: tls.RequestClientCert}, slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
+	server.EnableHTTP2 = true
+	server.TLS = &tls.Config{ClientAuth: tls.RequestClientCert}
+	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	server.StartTLS()
 	defer server.Close()
 

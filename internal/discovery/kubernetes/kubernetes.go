@@ -50,7 +50,8 @@ func (r *Registry) settings() (discoverconf.KubernetesSource, error) {
 		s.Namespace = cmp.Or(s.Namespace, "default")
 		return s, nil
 	}
-	host, port := os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT")
+	host := os.Getenv("KUBERNETES_SERVICE_HOST")
+	port := os.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
 		return s, errors.New("expected a server in the kubernetes block, because this is no pod")
 	}

@@ -24,7 +24,9 @@ type api struct {
 }
 
 func (a *api) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	token, watch, version := r.Header.Get("Authorization"), r.FormValue("watch") == "true", int(a.version.Load())
+	token := r.Header.Get("Authorization")
+	watch := r.FormValue("watch") == "true"
+	version := int(a.version.Load())
 	switch {
 	case r.URL.Path != "/apis/discovery.k8s.io/v1/namespaces/shop/endpointslices" || r.FormValue("labelSelector") != "kubernetes.io/service-name=web":
 		fmt.Fprint(w, `{"kind":"Status"}`)
@@ -124,14 +126,16 @@ func TestAnotherObject(t *testing.T) {
 
 func TestFrozenWithoutPings(t *testing.T) {
 	_, r, _ := inPod(t, "all")
-	r.watchFor, r.timeout = 0, time.Second
+	r.watchFor = 0
+	r.timeout = time.Second
 	discoverytest.Watch(t, r)("failed: watch the EndpointSlices of shop/web: the server does not answer in time")
 }
 
 func TestSettings(t *testing.T) {
 	_, r, _ := inPod(t, "all")
 	r.source.Server = "https://192.0.2.1"
-	if s, err := r.settings(); err != nil || s.HTTPClient != (discoverconf.HTTPClient{}) || s.Namespace != "default" {
+	s, err := r.settings()
+	if err != nil || s.HTTPClient != (discoverconf.HTTPClient{}) || s.Namespace != "default" {
 		t.Errorf("another server gets %+v, %v", s, err)
 	}
 	r.source.Server = ""

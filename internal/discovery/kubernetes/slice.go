@@ -145,7 +145,8 @@ func (e *endpointSlice) port(name string) (uint16, error) {
 // listing returns the endpoints of all slices. The ready ones get new connections, or the terminating ones if none is
 // ready. The others have weight 0, so their connections go on.
 func (s *service) listing() (l discovery.Listing) {
-	best, serves := map[netip.AddrPort]endpoint{}, terminating
+	best := map[netip.AddrPort]endpoint{}
+	serves := terminating
 	names := slices.Sorted(maps.Keys(s.slices))
 	if wanted := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return s.slices[name].unwanted }); len(wanted) > 0 {
 		names = wanted

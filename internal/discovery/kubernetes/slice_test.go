@@ -35,7 +35,8 @@ func listingOf(port string, slices ...string) discovery.Listing {
 }
 
 func TestListing(t *testing.T) {
-	good, two := slice("a", port80, pod(1, "")), `{"name":"metrics","port":9100},{"name":"http","port":81}`
+	good := slice("a", port80, pod(1, ""))
+	two := `{"name":"metrics","port":9100},{"name":"http","port":81}`
 	for _, row := range []struct {
 		name, port string
 		slices     []string

@@ -37,7 +37,8 @@ func (r *Registry) watch(ctx context.Context, client *fetch.Client, address stri
 	if err = unlessGone(err); err != nil {
 		listing.Err = err // a list that can't be watched must not look healthy between two attempts
 	}
-	if send(listing); response == nil {
+	send(listing)
+	if response == nil {
 		return err
 	}
 	events := make(chan event, maxQueued)

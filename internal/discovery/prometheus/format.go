@@ -33,7 +33,8 @@ func (l *labels) UnmarshalJSON(data []byte) error {
 	}
 	var number float64
 	if value := all[weightLabel]; json.Unmarshal(value, &l.weight) != nil {
-		if l.weight = string(value); json.Unmarshal(value, &number) == nil {
+		l.weight = string(value)
+		if json.Unmarshal(value, &number) == nil {
 			l.weight = fmt.Sprint(number)
 		}
 	}
@@ -87,7 +88,8 @@ func parse(data string, isYAML bool) (l discovery.Listing, err error) {
 
 func (g *group) server(target string) (s discovery.Server, err error) {
 	if endpoint, err := netip.ParseAddrPort(target); err == nil && endpoint.Port() != 0 {
-		s.Address, s.Port = endpoint.Addr(), endpoint.Port()
+		s.Address = endpoint.Addr()
+		s.Port = endpoint.Port()
 	} else if s.Address, err = netip.ParseAddr(strings.Trim(target, "[]")); err != nil {
 		return s, input.Explain(errors.New("expected an IP address, and perhaps a port"), target)
 	}
@@ -96,7 +98,8 @@ func (g *group) server(target string) (s discovery.Server, err error) {
 		if err != nil {
 			return s, fmt.Errorf("weight %q: expected a number from 0 to 65535", label)
 		}
-		s.Weight, s.HasWeight = int32(weight), true
+		s.Weight = int32(weight)
+		s.HasWeight = true
 	}
 	return s, nil
 }
@@ -115,7 +118,8 @@ func decodeJSON(text string, groups *[]*group) error {
 	decoder := strictJSON(text)
 	err := decoder.Decode(groups)
 	if err != nil {
-		if *groups = jsonGroups(text); hasTargets(*groups) {
+		*groups = jsonGroups(text)
+		if hasTargets(*groups) {
 			return nil
 		}
 	}

@@ -59,7 +59,8 @@ func TestParse(t *testing.T) {
 }
 
 func TestLongYAML(t *testing.T) {
-	if _, err := parse("[]"+strings.Repeat("\n", maxYAML), true); err == nil || !strings.Contains(err.Error(), "in JSON") {
+	_, err := parse("[]"+strings.Repeat("\n", maxYAML), true)
+	if err == nil || !strings.Contains(err.Error(), "in JSON") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -38,13 +38,15 @@ func (f File) Watch(ctx context.Context, _ string) iter.Seq[discovery.Listing] {
 	return discovery.Poll(ctx, func() (*discovery.Listing, time.Duration) {
 		info, _ := privsep.Stat(path) // reading reports the error
 		if !same(before, info) {
-			before, readAt = info, time.Time{}
+			before = info
+			readAt = time.Time{}
 			return nil, statEvery // it may be half written: wait until it rests
 		} else if time.Since(readAt) < readEvery {
 			return nil, statEvery
 		}
 		text, err := discovery.ReadFile(path, discovery.MaxBytes)
-		if readAt = time.Now(); err != nil {
+		readAt = time.Now()
+		if err != nil {
 			last = nil
 			return new(discovery.Failed(err)), statEvery
 		} else if last != nil && text == *last {

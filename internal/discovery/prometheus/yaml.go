@@ -45,7 +45,8 @@ func decodeYAML(text string, groups *[]*group) error {
 	decoder.KnownFields(true)
 	err := decoder.Decode(groups)
 	if e, ok := errors.AsType[*yaml.TypeError](err); ok {
-		if *groups = yamlGroups(&root); !hasTargets(*groups) {
+		*groups = yamlGroups(&root)
+		if !hasTargets(*groups) {
 			line, _, _ := strings.Cut(e.Errors[0], ":")
 			return fmt.Errorf("%s: expected a list of groups, each with a list of targets and perhaps labels", line)
 		}
@@ -85,7 +86,8 @@ func expanded(n *yaml.Node, anchors map[*yaml.Node]int) int {
 		return anchors[n.Alias]
 	}
 	size := len(n.Tag) + len(n.Value)
-	if keys := len(n.Content) / 2; n.Kind == yaml.MappingNode {
+	keys := len(n.Content) / 2
+	if n.Kind == yaml.MappingNode {
 		size += keys * keys / 16 // the decoder compares each key with each, again for every alias
 	}
 	for _, child := range n.Content {
@@ -118,7 +120,8 @@ func (l *labels) UnmarshalYAML(n *yaml.Node) error {
 type label string
 
 func (l *label) UnmarshalYAML(n *yaml.Node) error {
-	if *l = label(n.Value); n.Kind != yaml.ScalarNode {
+	*l = label(n.Value)
+	if n.Kind != yaml.ScalarNode {
 		*l = "[...]"
 	}
 	return nil

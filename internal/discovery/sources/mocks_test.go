@@ -75,8 +75,11 @@ func listen(t *testing.T) net.Listener {
 // dnsWith serves SRV records whose target has many addresses. Over UDP, each answer is truncated.
 func dnsWith(targets, addresses int) func(*testing.T) discoverconf.Source {
 	answer := dns.HandlerFunc(func(w dns.ResponseWriter, question *dns.Msg) {
-		reply, q := new(dns.Msg).SetReply(question), question.Question[0]
-		reply.Authoritative, reply.Compress, reply.Truncated = true, true, w.LocalAddr().Network() == "udp"
+		reply := new(dns.Msg).SetReply(question)
+		q := question.Question[0]
+		reply.Authoritative = true
+		reply.Compress = true
+		reply.Truncated = w.LocalAddr().Network() == "udp"
 		header := dns.RR_Header{Name: q.Name, Rrtype: q.Qtype, Class: dns.ClassINET}
 		for i := 0; !reply.Truncated && q.Qtype == dns.TypeSRV && i < targets; i++ {
 			reply.Answer = append(reply.Answer, &dns.SRV{Hdr: header, Port: uint16(1 + i), Target: "web.example."})
@@ -127,9 +130,13 @@ func counted(s string) []byte { return append(ints(len(s)), s...) }
 func (z zooKeeper) serve(t *testing.T) discoverconf.Source {
 	listener := listen(t)
 	source := &discoverconf.ZooKeeperSource{Hosts: []string{listener.Addr().String()}, Root: "/dubbo", Protocol: "dubbo", Application: "app"}
-	format, list, data := "%d", ints(z.children), ints(0)
+	format := "%d"
+	list := ints(z.children)
+	data := ints(0)
 	if z.name != nil {
-		format, source.Interface, source.Application = z.name(), "Greeter", ""
+		format = z.name()
+		source.Interface = "Greeter"
+		source.Application = ""
 	} else if z.data != nil {
 		data = counted(z.data())
 	}

@@ -99,7 +99,8 @@ func parseInstance(name string, data []byte, wanted string) (p provider, err err
 				chosen = e
 			}
 		}
-		protocol, instance.Port = chosen.Protocol, chosen.Port
+		protocol = chosen.Protocol
+		instance.Port = chosen.Port
 	}
 	if p, err = newProvider(instance.Address, instance.Port, instance.Payload.Metadata); err != nil {
 		return p, fmt.Errorf("%.64q: %s", name, err.Error()) // wrapping would keep the text twice, for each node
@@ -108,8 +109,11 @@ func parseInstance(name string, data []byte, wanted string) (p provider, err err
 		p.weight = 0
 	}
 	// All nodes together have no limit, so keep only what is shown. The group and version of an instance select nothing.
-	p.application, p.group, p.version = fmt.Sprintf("%.64s", instance.Name), fmt.Sprintf("%.32s", p.group), fmt.Sprintf("%.32s", p.version)
-	if p.protocol = protocol; protocol != wanted {
+	p.application = fmt.Sprintf("%.64s", instance.Name)
+	p.group = fmt.Sprintf("%.32s", p.group)
+	p.version = fmt.Sprintf("%.32s", p.version)
+	p.protocol = protocol
+	if protocol != wanted {
 		p.protocol = fmt.Sprintf("%.32s", protocol)
 	}
 	return p, nil
@@ -132,7 +136,8 @@ func newProvider(host string, port uint16, parameters map[string]string) (p prov
 		return max(n, 0)
 	}
 	if strings.HasPrefix(get("release"), goRelease) {
-		if delete(parameters, "warmup"); parameters["weight"] == "0" {
+		delete(parameters, "warmup")
+		if parameters["weight"] == "0" {
 			delete(parameters, "weight")
 		}
 	}

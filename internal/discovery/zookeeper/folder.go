@@ -75,8 +75,10 @@ func (f *folder) read(r reader, fired []string) error {
 // list reads the children's names, unless they are watched. It awaits a missing folder.
 func (f *folder) list(r reader) (err error) {
 	for !f.watched {
-		if f.names, _, _, err = r.ChildrenW(f.path); !errors.Is(err, zk.ErrNoNode) {
-			f.watched, f.exists = err == nil, true
+		f.names, _, _, err = r.ChildrenW(f.path)
+		if !errors.Is(err, zk.ErrNoNode) {
+			f.watched = err == nil
+			f.exists = true
 			return err
 		}
 		if f.exists, _, _, err = r.ExistsW(f.path); err != nil {

@@ -71,7 +71,9 @@ func (l *link) readHead() error {
 		l.end(err)
 		return err
 	}
-	l.head, l.rest, l.greeted = head[:4+n], int(size-n), true
+	l.head = head[:4+n]
+	l.rest = int(size - n)
+	l.greeted = true
 	return nil
 }
 
@@ -87,8 +89,10 @@ func (l *link) checkSize(size uint32) error {
 
 // checkHead checks the number after the header: the length of a password or of data, or how many children follow.
 func (l *link) checkHead(size uint32, head []byte) error {
-	isReply, count := int32(binary.BigEndian.Uint32(head)) >= 0, binary.BigEndian.Uint32(head[replyHeader:])
-	isData, isList := isReply && l.awaited.Load() == opGetData, isReply && l.awaited.Load() == opGetChildren2
+	isReply := int32(binary.BigEndian.Uint32(head)) >= 0
+	count := binary.BigEndian.Uint32(head[replyHeader:])
+	isData := isReply && l.awaited.Load() == opGetData
+	isList := isReply && l.awaited.Load() == opGetChildren2
 	switch failed := binary.BigEndian.Uint32(head[replyHeader-4:]) != 0; {
 	case (isData || isList) && !failed && size < replyHeader+4: // the library would take the number from an earlier message
 		return errProtocol

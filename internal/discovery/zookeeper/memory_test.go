@@ -17,7 +17,8 @@ func TestInstanceKeepsOnlyShortTexts(t *testing.T) {
 }
 
 func TestChangesAreBounded(t *testing.T) {
-	c, path := changes{wake: make(chan struct{}, 1)}, strings.Repeat("a", 1<<20)
+	c := changes{wake: make(chan struct{}, 1)}
+	path := strings.Repeat("a", 1<<20)
 	for range 2 {
 		added := 0
 		for added < 100 && c.add(path) {

@@ -53,7 +53,8 @@ func open(ctx context.Context, host string, timeout time.Duration) (*session, er
 	}
 	s := &session{changes: changes{wake: make(chan struct{}, 1)}}
 	s.ctx, s.end = context.WithCancelCause(ctx)
-	link, began := &link{Conn: socket, end: s.end}, make(chan struct{})
+	link := &link{Conn: socket, end: s.end}
+	began := make(chan struct{})
 	begin := sync.OnceFunc(func() { close(began) })
 	s.Conn, _, err = zk.Connect([]string{host}, sessionTimeout, zk.WithHostProvider(link), zk.WithDialer(link.dial),
 		zk.WithLogger(link), zk.WithMaxBufferSize(discovery.MaxBytes), zk.WithEventCallback(func(e zk.Event) {
@@ -124,7 +125,8 @@ type changes struct {
 func (c *changes) add(path string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.bytes += 16 + len(path); c.bytes > discovery.MaxBytes {
+	c.bytes += 16 + len(path)
+	if c.bytes > discovery.MaxBytes {
 		return false
 	}
 	c.paths = append(c.paths, path)
@@ -138,6 +140,8 @@ func (c *changes) add(path string) bool {
 func (c *changes) take() (paths []string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	paths, c.paths, c.bytes = c.paths, nil, 0
+	paths = c.paths
+	c.paths = nil
+	c.bytes = 0
 	return paths
 }

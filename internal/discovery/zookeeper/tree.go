@@ -53,7 +53,8 @@ func (t *tree) read(r reader, fired []string) error {
 
 // listing returns the selected providers, sorted by address, and reports whether one of them is warming up.
 func (t *tree) listing(now time.Time) (l discovery.Listing, warming bool) {
-	selected, hasURL := map[netip.AddrPort]provider{}, map[netip.AddrPort]bool{}
+	selected := map[netip.AddrPort]provider{}
+	hasURL := map[netip.AddrPort]bool{}
 	take := func(f *folder, r record, wanted bool) {
 		twin, ok := selected[r.address]
 		switch {
@@ -62,7 +63,8 @@ func (t *tree) listing(now time.Time) (l discovery.Listing, warming bool) {
 			if last := len(l.Skipped) - 1; last >= discovery.MaxSkipped { // keep the text of those that sort first
 				shown := l.Skipped[:discovery.MaxSkipped]
 				slices.Sort(shown)
-				shown[len(shown)-1], l.Skipped[last] = min(shown[len(shown)-1], l.Skipped[last]), ""
+				shown[len(shown)-1] = min(shown[len(shown)-1], l.Skipped[last])
+				l.Skipped[last] = ""
 			}
 		case !wanted || r.protocol != t.source.Protocol:
 		case !ok || cmp.Or(r.started.Compare(twin.started), cmp.Compare(twin.weight, r.weight), cmp.Compare(twin.application, r.application)) > 0:
@@ -82,7 +84,8 @@ func (t *tree) listing(now time.Time) (l discovery.Listing, warming bool) {
 		warming = warming || weight < p.weight
 		l.Servers = append(l.Servers, discovery.Server{Address: address.Addr(), Port: address.Port(), Weight: weight, HasWeight: true, By: p.application})
 	}
-	if slices.Sort(l.Skipped[:min(len(l.Skipped), discovery.MaxSkipped)]); len(l.Servers)+len(l.Skipped) == 0 {
+	slices.Sort(l.Skipped[:min(len(l.Skipped), discovery.MaxSkipped)])
+	if len(l.Servers)+len(l.Skipped) == 0 {
 		l.Err = t.whyEmpty()
 	}
 	return l, warming

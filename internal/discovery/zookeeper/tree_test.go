@@ -114,7 +114,8 @@ func TestListing(t *testing.T) {
 func TestSkippedBeyondThoseShown(t *testing.T) {
 	var records, want []string
 	for i := 10; i < 40; i++ {
-		records, want = append(records, fmt.Sprint("dubbo://web", i)), append(want, fmt.Sprintf(`skipped %s: "web%d": expected HOST:PORT`, urls, i))
+		records = append(records, fmt.Sprint("dubbo://web", i))
+		want = append(want, fmt.Sprintf(`skipped %s: "web%d": expected HOST:PORT`, urls, i))
 	}
 	if want, got := strings.Join(want[:10], "; ")+strings.Repeat("; skipped ", 20), text(treeOf("", ""), newFake(records...)); got != want {
 		t.Errorf("want %s\n got %s", want, got)
@@ -132,7 +133,8 @@ func TestRootMovesBothLayouts(t *testing.T) {
 }
 
 func TestOnlyChangesAreRead(t *testing.T) {
-	tree, f := treeOf("", ""), newFake(instance(1, ""), instance(2, ""), at(3, ""))
+	tree := treeOf("", "")
+	f := newFake(instance(1, ""), instance(2, ""), at(3, ""))
 	step := func(want string, requests int32, fired ...string) {
 		t.Helper()
 		f.requests.Store(0)

@@ -53,7 +53,8 @@ func (r *Registry) follow(ctx context.Context, send func(discovery.Listing)) err
 	if err := r.logIn(s); err != nil {
 		return err
 	}
-	tree, renew := newTree(&r.source), time.After(renewAfter)
+	tree := newTree(&r.source)
+	renew := time.After(renewAfter)
 	for worked := false; ; worked = true {
 		begin := time.Now()
 		err := tree.read(s, s.changes.take())

@@ -71,7 +71,9 @@ func listen(ctx context.Context) ([]heard, error) {
 		}
 		link, isLink := from.(*unix.SockaddrLinklayer)
 		if h, ok := parseAdvert(buffer[:n]); ok && isLink && link.Pkttype != unix.PACKET_OTHERHOST {
-			h.At, h.index, h.outgoing = time.Now(), link.Ifindex, link.Pkttype == unix.PACKET_OUTGOING
+			h.At = time.Now()
+			h.index = link.Ifindex
+			h.outgoing = link.Pkttype == unix.PACKET_OUTGOING
 			all = append(all, h)
 		}
 	}
@@ -108,12 +110,16 @@ func parseAdvert(packet []byte) (h heard, ok bool) {
 	var start int
 	switch {
 	case len(packet) > 21 && packet[0]>>4 == 4:
-		h.Source, h.Destination = netip.AddrFrom4([4]byte(packet[12:])), netip.AddrFrom4([4]byte(packet[16:]))
-		if start = int(packet[0]&0xf) * 4; packet[9] == protocolAH {
+		h.Source = netip.AddrFrom4([4]byte(packet[12:]))
+		h.Destination = netip.AddrFrom4([4]byte(packet[16:]))
+		start = int(packet[0]&0xf) * 4
+		if packet[9] == protocolAH {
 			start += (int(packet[21]) + 2) * 4 // RFC 4302, Section 2.2
 		}
 	case len(packet) > 40 && packet[0]>>4 == 6:
-		h.Source, h.Destination, start = netip.AddrFrom16([16]byte(packet[8:])), netip.AddrFrom16([16]byte(packet[24:])), 40
+		h.Source = netip.AddrFrom16([16]byte(packet[8:]))
+		h.Destination = netip.AddrFrom16([16]byte(packet[24:]))
+		start = 40
 	default:
 		return h, false
 	}

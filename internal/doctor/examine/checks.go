@@ -37,7 +37,9 @@ func runChecks(ctx context.Context, c *config.Config) map[checker.Key]checker.Re
 	ctx, cancel := context.WithTimeout(ctx, checksTime)
 	defer cancel()
 	var mu sync.Mutex // protects results
-	results, started, vips := map[checker.Key]checker.Result{}, map[checker.Key]bool{}, vipsOf(c)
+	results := map[checker.Key]checker.Result{}
+	started := map[checker.Key]bool{}
+	vips := vipsOf(c)
 	var group errgroup.Group
 	group.SetLimit(checksAtOnce)
 	for i := range c.VirtualServers {
@@ -47,7 +49,8 @@ func runChecks(ctx context.Context, c *config.Config) map[checker.Key]checker.Re
 				if started[key] || !harmless(&check) || rs.ViaMark != 0 || ctx.Err() != nil {
 					continue
 				}
-				started[key], check.Timeout = true, min(check.Timeout, checkTimeout)
+				started[key] = true
+				check.Timeout = min(check.Timeout, checkTimeout)
 				group.Go(func() error {
 					for range checkAttempts {
 						result := checker.Once(ctx, check, vips)
@@ -97,12 +100,14 @@ func poolsOf(r *Report, c *config.Config, services []lvs.ServiceState, results m
 		pool := status.VirtualStatus{Name: v.Name, Group: v.Group, Services: v.Services, Scheduler: v.Template.Scheduler, Needed: v.Quorum}
 		var loaded []lvs.Destination
 		for _, key := range v.Services {
-			pool.Service, loaded = append(pool.Service, key.Text()), append(loaded, table[key]...)
+			pool.Service = append(pool.Service, key.Text())
+			loaded = append(loaded, table[key]...)
 		}
 		for k := range v.RealServers {
 			server := serverOf(&v.RealServers[k], loaded, results)
 			skipped += len(v.RealServers[k].Checks) - len(server.Checks)
-			pool.Sum, pool.Servers = pool.Sum+int(server.Weight), append(pool.Servers, server)
+			pool.Sum = pool.Sum + int(server.Weight)
+			pool.Servers = append(pool.Servers, server)
 		}
 		pool.Quorum = pool.Sum >= pool.Needed
 		pools = append(pools, pool)
@@ -124,15 +129,18 @@ func serverOf(rs *config.RealServer, loaded []lvs.Destination, results map[check
 	}
 	for _, check := range rs.Checks {
 		result, ran := results[check.Key()]
-		if cutShort := !result.OK && result.Took >= checkTimeout && check.Timeout > checkTimeout; !ran || cutShort && s.Weight > 0 {
+		cutShort := !result.OK && result.Took >= checkTimeout && check.Timeout > checkTimeout
+		if !ran || cutShort && s.Weight > 0 {
 			continue // keepalived waits longer, and has kept the server
 		}
 		c := status.CheckStatus{Kind: check.Kind, Target: check.Addr, Up: result.OK, HasRun: true, At: result.At, Took: result.Took, Reason: result.Reason}
 		if check.HTTP != nil && len(check.HTTP.URLs) > 0 {
 			c.What = redact.URL(check.HTTP.URLs[0].Path)
 		}
-		if s.Checks = append(s.Checks, c); !c.Up && s.Alive {
-			s.Alive, s.Reason = false, c.Reason
+		s.Checks = append(s.Checks, c)
+		if !c.Up && s.Alive {
+			s.Alive = false
+			s.Reason = c.Reason
 		}
 	}
 	return s

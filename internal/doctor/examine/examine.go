@@ -40,7 +40,8 @@ func Director(ctx context.Context, r *Report, o Options) error {
 	if err := s.readFile(r, &o); err != nil {
 		return err
 	}
-	if s.leaveOutKubernetes(r, h); len(r.Roles) == 0 {
+	s.leaveOutKubernetes(r, h)
+	if len(r.Roles) == 0 {
 		return nil
 	}
 	examineAdverts := func() {}
@@ -55,7 +56,8 @@ func Director(ctx context.Context, r *Report, o Options) error {
 	s.count(r)
 	r.Directs = s.directs(h)
 	facts := s.examineClients(ctx, r)
-	if r.Clients = facts.Clients(); o.Snapshot != nil && o.Snapshot.Verdict.Clients == status.ClientsSeen {
+	r.Clients = facts.Clients()
+	if o.Snapshot != nil && o.Snapshot.Verdict.Clients == status.ClientsSeen {
 		r.Clients = status.ClientsSeen
 	}
 	examineAdverts()
@@ -78,7 +80,9 @@ func Director(ctx context.Context, r *Report, o Options) error {
 
 // useSnapshot takes over what a running Drover director knows: its verdict, routers and checks.
 func (s *source) useSnapshot(r *Report, snapshot *status.Snapshot) {
-	s.Routers, s.Pools, s.Acquitted = snapshot.VRRP, slices.Clone(snapshot.VirtualServers), snapshot.Acquitted
+	s.Routers = snapshot.VRRP
+	s.Pools = slices.Clone(snapshot.VirtualServers)
+	s.Acquitted = snapshot.Acquitted
 	for i := range s.Pools {
 		v := &s.Pools[i]
 		for _, text := range v.Service[min(len(v.Services), len(v.Service)):] { // JSON has only the texts
@@ -116,7 +120,9 @@ func (s *source) count(r *Report) {
 			servers[s.Pools[i].Servers[k].Address.Addr().String()] = true
 		}
 	}
-	if r.Services, r.Servers = len(s.Services), len(servers); s.Config != nil {
+	r.Services = len(s.Services)
+	r.Servers = len(servers)
+	if s.Config != nil {
 		r.Instances = len(s.Config.VRRP.Instances)
 	}
 }
@@ -125,7 +131,8 @@ func (s *source) count(r *Report) {
 func (r *Report) incomplete(err error) {
 	values := status.Values{"reason": err.Error()}
 	if errors.Is(err, context.DeadlineExceeded) {
-		values["reason"], values["reason"+problem.InChinese] = "it ran out of time, so this machine may be overloaded", "诊断超时，本机可能负载过高"
+		values["reason"] = "it ran out of time, so this machine may be overloaded"
+		values["reason"+problem.InChinese] = "诊断超时，本机可能负载过高"
 	}
 	r.Add(problem.Incomplete, values)
 }

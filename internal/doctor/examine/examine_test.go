@@ -59,7 +59,8 @@ func TestChecks(t *testing.T) {
 		w.WriteHeader(map[string]int{"/": 200, "/sample": 404, "/ill": 503}[r.URL.Path])
 	}))
 	defer server.Close()
-	rs, trace := netip.MustParseAddrPort(server.Listener.Addr().String()), filepath.Join(t.TempDir(), "ran")
+	rs := netip.MustParseAddrPort(server.Listener.Addr().String())
+	trace := filepath.Join(t.TempDir(), "ran")
 	for _, row := range []struct {
 		name, check string
 		weight      int32
@@ -81,7 +82,8 @@ func TestChecks(t *testing.T) {
 			examinePools(r, pools)
 			examineTable(r, services, pools)
 			examineURLs(r, d.Config, pools)
-			if r.Finish(); codes(r.Findings) != row.want || len(r.NotExamined) != row.skipped {
+			r.Finish()
+			if codes(r.Findings) != row.want || len(r.NotExamined) != row.skipped {
 				t.Errorf("got %q and %v, want %q and %d notes", codes(r.Findings), r.NotExamined, row.want, row.skipped)
 			}
 		})
@@ -100,17 +102,21 @@ func TestFile(t *testing.T) {
 		{"a typo", strings.Replace(instance, "interface", "nopremt\ninterface", 1), "file_error", ""},
 		{"what only Drover lacks", "global_defs {\nenable_dbus\n}\n" + instance, "", "move_keyword enable_dbus"},
 	} {
-		d, r := load(t, row.text), NewReport()
+		d := load(t, row.text)
+		r := NewReport()
 		examineFile(r, hostWith("192.0.2.1/24"), d, &doctor.Facts{})
 		moveFile(r, d.Config, d.Findings)
-		if got, moving := codes(r.Findings, "better"), codes(r.Moving, "keyword"); got != row.want || moving != row.moving {
+		got := codes(r.Findings, "better")
+		moving := codes(r.Moving, "keyword")
+		if got != row.want || moving != row.moving {
 			t.Errorf("%s: got %q and %q, want %q and %q", row.name, got, moving, row.want, row.moving)
 		}
 	}
 }
 
 func TestMove(t *testing.T) {
-	r, nat := NewReport(), []lvs.Destination{{Addr: netip.MustParseAddrPort("198.51.100.11:21")}}
+	r := NewReport()
+	nat := []lvs.Destination{{Addr: netip.MustParseAddrPort("198.51.100.11:21")}}
 	for _, s := range []lvs.Service{
 		{ServiceKey: web, Scheduler: "wlc"},
 		{ServiceKey: web, Scheduler: "wlib"},
@@ -130,7 +136,8 @@ func TestMove(t *testing.T) {
 	if got := codes(r.Moving, "feature", "name"); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if r.Finish(); r.Wrong() {
+	r.Finish()
+	if r.Wrong() {
 		t.Errorf("notes about a move make the level %s", r.Level)
 	}
 }
@@ -162,7 +169,8 @@ func TestVerdictGivesOneFindingForEachCause(t *testing.T) {
 	}}})
 	r.Add("check_wrong", status.Values{"service": "web"})
 	const want = "vrrp_setting_differs check_wrong web service_down mail"
-	if r.Finish(); codes(r.Findings, "service") != want || r.Level != status.Critical {
+	r.Finish()
+	if codes(r.Findings, "service") != want || r.Level != status.Critical {
 		t.Errorf("got %s %q, want %q", r.Level, codes(r.Findings, "service"), want)
 	}
 }
@@ -184,7 +192,8 @@ func TestDeadMachineIsOneFinding(t *testing.T) {
 	for _, service := range []string{"192.0.2.100:80", "192.0.2.100:443"} {
 		r.Add("server_unreachable", status.Values{"address": "192.0.2.11", "service": service})
 	}
-	if r.Finish(); len(r.Findings) != 1 {
+	r.Finish()
+	if len(r.Findings) != 1 {
 		t.Errorf("got %q", codes(r.Findings, "service"))
 	}
 }

@@ -73,7 +73,8 @@ func examineStrict(r *Report, h *host, d *doctor.Director, in *config.Instance, 
 	}
 	for _, v := range in.VIPs {
 		if served(d.Services, v.Prefix.Addr()) {
-			values["vip"], values["rule"] = v.Prefix.Addr().String(), drops[at].Name()+": "+drops[at].Text
+			values["vip"] = v.Prefix.Addr().String()
+			values["rule"] = drops[at].Name() + ": " + drops[at].Text
 			r.Add(problem.StrictBlocks, values)
 			return
 		}

@@ -15,11 +15,13 @@ func TestGaps(t *testing.T) {
 	}
 	r := NewReport()
 	r.addGaps(gaps)
-	if r.Finish(); r.Wrong() || len(r.NotExamined) != 11 || r.NotExamined[10] != (Note{"and 3 more real servers", "还有 3 台真实服务器"}) {
+	r.Finish()
+	if r.Wrong() || len(r.NotExamined) != 11 || r.NotExamined[10] != (Note{"and 3 more real servers", "还有 3 台真实服务器"}) {
 		t.Errorf("level %s, notes %v", r.Level, r.NotExamined)
 	}
 	r.addGaps([]doctor.Gap{{English: "too many", Unfinished: true}})
-	if r.Finish(); !r.Wrong() {
+	r.Finish()
+	if !r.Wrong() {
 		t.Error("an unfinished examination counts as healthy")
 	}
 }

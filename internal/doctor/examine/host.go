@@ -76,7 +76,8 @@ func (h *host) find(matches func(link) bool) link {
 func (s *source) directs(h *host) map[string]bool {
 	vips := map[string]bool{}
 	add := func(k lvs.ServiceKey, server netip.Addr) {
-		if vip := k.Addr.Addr().String(); k.Mark == 0 {
+		vip := k.Addr.Addr().String()
+		if k.Mark == 0 {
 			vips[vip] = vips[vip] || h.holds(server) || server.IsLoopback()
 		}
 	}

@@ -27,7 +27,8 @@ func TestFTPHelper(t *testing.T) {
 		{lvs.Masquerade, []uint16{21}, ""},
 		{lvs.DirectRoute, nil, ""},
 	} {
-		r, d := NewReport(), doctor.Director{IPVS: true, Services: []lvs.ServiceState{serviceAt("192.0.2.100:21", row.method)}}
+		r := NewReport()
+		d := doctor.Director{IPVS: true, Services: []lvs.ServiceState{serviceAt("192.0.2.100:21", row.method)}}
 		examineFTP(r, &doctor.Facts{Director: d}, func() ([]uint16, error) { return row.helped, nil })
 		if got := codes(r.Findings); got != row.want {
 			t.Errorf("%v with helpers on %v: got %q, want %q", row.method, row.helped, got, row.want)
@@ -46,8 +47,10 @@ func TestKubernetesIsLeftOut(t *testing.T) {
 		{"a node", "", node, 0},
 		{"a node with keepalived", "virtual_server 192.0.2.100 80 {\nprotocol TCP\nreal_server 192.0.2.11 80 {\n}\n}\n", node, 1},
 	} {
-		r, s := NewReport(), &source{Director: *load(t, row.file)}
-		r.Roles, s.Services = []Role{IPVS}, []lvs.ServiceState{serviceAt("192.0.2.100:80", lvs.DirectRoute), serviceAt("192.0.2.21:30080", lvs.Masquerade)}
+		r := NewReport()
+		s := &source{Director: *load(t, row.file)}
+		r.Roles = []Role{IPVS}
+		s.Services = []lvs.ServiceState{serviceAt("192.0.2.100:80", lvs.DirectRoute), serviceAt("192.0.2.21:30080", lvs.Masquerade)}
 		s.leaveOutKubernetes(r, row.host)
 		if len(s.Services) != row.want || r.Has(IPVS) != (row.want > 0) || (len(r.NotExamined) == 0) != (row.want == 2) {
 			t.Errorf("%s: got %d services, the roles %v and the notes %v", row.name, len(s.Services), r.Roles, r.NotExamined)
@@ -56,7 +59,8 @@ func TestKubernetesIsLeftOut(t *testing.T) {
 }
 
 func TestRelativeFileOfADaemon(t *testing.T) {
-	process, want := t.TempDir(), load(t, "").Config.File
+	process := t.TempDir()
+	want := load(t, "").Config.File
 	for _, err := range []error{
 		os.Symlink("/", process+"/cwd"), os.Symlink("/", process+"/root"),
 		os.WriteFile(process+"/environ", []byte("OLDPWD=/\x00PWD="+filepath.Dir(want)+"\x00"), 0o600),
@@ -83,8 +87,10 @@ func TestSeveralDaemons(t *testing.T) {
 // TestMoveOfFTP: only sessions that are open stand in the way.
 func TestMoveOfFTP(t *testing.T) {
 	for open, want := range []string{"", "move_ftp"} {
-		r, s := NewReport(), serviceAt("192.0.2.100:21", lvs.Masquerade)
-		s.Scheduler, s.Destinations[0].ActiveConns = "rr", uint32(open)
+		r := NewReport()
+		s := serviceAt("192.0.2.100:21", lvs.Masquerade)
+		s.Scheduler = "rr"
+		s.Destinations[0].ActiveConns = uint32(open)
 		moveService(r, hostWith("192.0.2.100/32"), s)
 		if got := codes(r.Moving); got != want {
 			t.Errorf("with %d connections: got %q, want %q", open, got, want)

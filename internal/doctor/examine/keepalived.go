@@ -53,7 +53,8 @@ func (k *keepalived) join(other *keepalived) *keepalived {
 	case k == nil:
 		return other
 	case other.file == k.file:
-		k.vrrpOnly, k.checkOnly = k.vrrpOnly && other.vrrpOnly, k.checkOnly && other.checkOnly
+		k.vrrpOnly = k.vrrpOnly && other.vrrpOnly
+		k.checkOnly = k.checkOnly && other.checkOnly
 	case !slices.Contains(k.others, other.file):
 		k.others = append(k.others, other.file)
 	}
@@ -110,11 +111,14 @@ func parseKeepalived(args []string) *keepalived {
 		if !strings.HasPrefix(arg, "-") || strings.HasPrefix(arg, "--") {
 			continue
 		}
-		switches, option, value := arg[1:], byte(0), ""
+		switches := arg[1:]
+		option := byte(0)
+		value := ""
 		if at := strings.IndexAny(switches, "fiSprcbAsugMt"); at >= 0 { // the rest of the word is this option's value
 			switches, option, value = switches[:at], switches[at], switches[at+1:]
 		}
-		k.vrrpOnly, k.checkOnly = k.vrrpOnly || strings.Contains(switches, "P"), k.checkOnly || strings.Contains(switches, "C")
+		k.vrrpOnly = k.vrrpOnly || strings.Contains(switches, "P")
+		k.checkOnly = k.checkOnly || strings.Contains(switches, "C")
 		if value == "" && i+1 < len(args) && (option == 'f' || option == 'i') {
 			i++
 			value = args[i]

@@ -22,7 +22,8 @@ const ftpPort = 21
 
 // examineMove lists what works under ip_vs and keepalived, and would not under Drover.
 func examineMove(r *Report, h *host, d *doctor.Director, facts *doctor.Facts) {
-	if release, _ := sysctl.Get("kernel/osrelease"); datapath.Lacks() != "" {
+	release, _ := sysctl.Get("kernel/osrelease")
+	if datapath.Lacks() != "" {
 		r.move(problem.MoveKernel, status.Values{"release": release})
 	}
 	for _, s := range d.Services {

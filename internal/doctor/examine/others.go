@@ -50,8 +50,11 @@ func (r *Report) AddSides(sides []Side) {
 				if slices.Contains(open.Causes, string(proofs[f.Code])) && (sameVIP(open.Values, f.Values) || s.isOwn(f.Values["service"])) {
 					values := status.Values{}
 					maps.Copy(values, f.Values)
-					values["machine"], values["machine"+problem.InChinese], values["address"] = s.Machine, s.Machine, s.Address.String()
-					proven, explained = append(proven, problem.Describe(f.Code, open.Since, values)), address != ""
+					values["machine"] = s.Machine
+					values["machine"+problem.InChinese] = s.Machine
+					values["address"] = s.Address.String()
+					proven = append(proven, problem.Describe(f.Code, open.Since, values))
+					explained = address != ""
 				}
 			}
 		}
@@ -94,16 +97,20 @@ func (r *Report) AddRequests(checks []status.ClientCheck, demanded bool, name fu
 				r.Findings = append(r.Findings, problem.Describe(p.Code, p.Since, p.Values))
 			}
 		}
-		english, chinese := "the request for "+c.URL+" through "+c.Service.String(), "经 "+c.Service.String()+" 访问 "+c.URL+" 的请求"
+		english := "the request for " + c.URL + " through " + c.Service.String()
+		chinese := "经 " + c.Service.String() + " 访问 " + c.URL + " 的请求"
 		switch {
 		case len(c.Failures) > 0:
 			continue
 		case c.Unsent != "":
-			english, chinese = english+" was not sent, because "+c.Unsent, chinese+"未能发出："+c.Unsent
+			english = english + " was not sent, because " + c.Unsent
+			chinese = chinese + "未能发出：" + c.Unsent
 		case c.Passed.IsZero() || c.Rounds == 0:
-			english, chinese = fmt.Sprintf("%s has not ended within the doctor's %g s", english, OthersTimeout.Seconds()), fmt.Sprintf("%s没有在 doctor 的时限（%g 秒）内结束", chinese, OthersTimeout.Seconds())
+			english = fmt.Sprintf("%s has not ended within the doctor's %g s", english, OthersTimeout.Seconds())
+			chinese = fmt.Sprintf("%s没有在 doctor 的时限（%g 秒）内结束", chinese, OthersTimeout.Seconds())
 		case len(c.Unreached) > 0:
-			english, chinese = english+" got no response from "+name(c.Unreached[0]), chinese+"没有收到 "+name(c.Unreached[0])+" 的响应"
+			english = english + " got no response from " + name(c.Unreached[0])
+			chinese = chinese + "没有收到 " + name(c.Unreached[0]) + " 的响应"
 		default:
 			continue
 		}

@@ -27,7 +27,8 @@ func TestAddSides(t *testing.T) {
 	fault := func(code status.Code, name, value string) []status.Fault {
 		return []status.Fault{{Code: code, Values: status.Values{name: value, "machine": "director"}}}
 	}
-	first, missing := netip.MustParseAddr("192.0.2.11"), fault(problem.VIPMissing, "vip", "192.0.2.100")
+	first := netip.MustParseAddr("192.0.2.11")
+	missing := fault(problem.VIPMissing, "vip", "192.0.2.100")
 	for name, row := range map[string]struct {
 		Side
 		want []string
@@ -72,19 +73,24 @@ func TestAddRequests(t *testing.T) {
 		"unfinished": {status.ClientCheck{Passed: now}, []string{about + "has not ended within the doctor's 7 s"}, true},
 		"unreached":  {status.ClientCheck{Rounds: 1, Passed: now, Unreached: make([]netip.Addr, 1)}, []string{about + "got no response from rs1"}, true},
 	} {
-		row.URL, row.Service = "http://a/", netip.MustParseAddrPort("192.0.2.100:80")
-		r, demanded, named := NewReport(), NewReport(), func(netip.Addr) string { return "rs1" }
+		row.URL = "http://a/"
+		row.Service = netip.MustParseAddrPort("192.0.2.100:80")
+		r := NewReport()
+		demanded := NewReport()
+		named := func(netip.Addr) string { return "rs1" }
 		r.AddRequests([]status.ClientCheck{row.ClientCheck}, false, named)
 		demanded.AddRequests([]status.ClientCheck{row.ClientCheck}, true, named)
 		demanded.Finish()
-		if diff := cmp.Diff(row.want, codesAndNotes(r)); diff != "" || demanded.Wrong() != row.wrong || len(r.Requests) != 1 {
+		diff := cmp.Diff(row.want, codesAndNotes(r))
+		if diff != "" || demanded.Wrong() != row.wrong || len(r.Requests) != 1 {
 			t.Errorf("%s: wrong is %v (-want +got):\n%s", name, demanded.Wrong(), diff)
 		}
 	}
 }
 
 func TestVisitByHandHasTheDefaults(t *testing.T) {
-	if v, err := VisitByHand("http://a/"); err != nil || v.Status != nil || v.Timeout != checker.VisitTimeout {
+	v, err := VisitByHand("http://a/")
+	if err != nil || v.Status != nil || v.Timeout != checker.VisitTimeout {
 		t.Errorf("got %+v, %v", v, err)
 	}
 }

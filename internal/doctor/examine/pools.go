@@ -52,7 +52,8 @@ func examinePools(r *Report, pools []status.VirtualStatus) {
 			rs := &v.Servers[k]
 			values := status.Values{"service": v.Name, "server": rs.Address.String(), "address": rs.Address.Addr().String()}
 			if !rs.Alive {
-				values["reason"], values["check"] = rs.Reason, string(failedCheck(rs).Kind)
+				values["reason"] = rs.Reason
+				values["check"] = string(failedCheck(rs).Kind)
 				r.Add(problem.CheckFails, values)
 			} else if rs.Weight == 0 && rs.Configured > 0 {
 				values["item"] = rs.Address.String() + " (" + v.Name + ")"

@@ -73,7 +73,9 @@ func findSource(ctx context.Context, r *Report, o *Options) *source {
 			"内核 ip_vs 中的服务：Drover 的数据面也有服务，而且会先收到报文")
 	case s.table != nil:
 	case len(kernel.Services) > 0:
-		s.Director, s.table, r.Roles = *kernel, doctor.IPVS{}, append(r.Roles, IPVS)
+		s.Director = *kernel
+		s.table = doctor.IPVS{}
+		r.Roles = append(r.Roles, IPVS)
 	default:
 		s.IPVS = o.Snapshot == nil || o.Snapshot.DataPath.Kind == string(active.IPVS)
 	}
@@ -96,7 +98,8 @@ func (s *source) readDataPath(ctx context.Context, r *Report) {
 	} else if len(d.Services) == 0 {
 		return
 	} else {
-		s.Director, s.table = *d, table
+		s.Director = *d
+		s.table = table
 	}
 	if !r.Has(DroverDirector) {
 		r.Roles = append(r.Roles, DataPath)
@@ -117,17 +120,20 @@ func DefaultFile() string {
 // it may be left over, or belong to another network namespace.
 func (s *source) readFile(r *Report, o *Options) error {
 	if o.Config != nil {
-		s.Config, r.Config = o.Config, o.Config.File
+		s.Config = o.Config
+		r.Config = o.Config.File
 		return nil
 	}
 	file, id := o.File, o.ID
 	if s.daemon != nil {
-		file, id = cmp.Or(file, s.daemon.file), cmp.Or(id, s.daemon.id)
+		file = cmp.Or(file, s.daemon.file)
+		id = cmp.Or(id, s.daemon.id)
 	} else if o.Snapshot != nil {
 		file = cmp.Or(file, o.Snapshot.Config)
 	}
 	guessed := file == ""
-	if file = cmp.Or(file, DefaultFile()); file == "" || guessed && len(s.Services) == 0 {
+	file = cmp.Or(file, DefaultFile())
+	if file == "" || guessed && len(s.Services) == 0 {
 		return nil
 	}
 	c, findings, err := loadRegular(file, id)
@@ -148,7 +154,9 @@ func (s *source) readFile(r *Report, o *Options) error {
 	if o.Snapshot != nil {
 		c = discovery.Merge(c, o.Snapshot.Discoveries)
 	}
-	s.Config, s.Findings, r.Config = c, findings, file
+	s.Config = c
+	s.Findings = findings
+	r.Config = file
 	if s.daemon == nil && o.Snapshot == nil {
 		s.daemonStopped(r)
 	}

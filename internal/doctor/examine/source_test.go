@@ -13,7 +13,8 @@ func TestFIFOIsRefused(t *testing.T) {
 	if err := unix.Mkfifo(file, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := new(source).readFile(NewReport(), &Options{File: file}); err == nil || !strings.Contains(err.Error(), "expected a regular file") {
+	err := new(source).readFile(NewReport(), &Options{File: file})
+	if err == nil || !strings.Contains(err.Error(), "expected a regular file") {
 		t.Errorf("got %v, want a refusal", err)
 	}
 }

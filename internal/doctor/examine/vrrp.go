@@ -27,7 +27,8 @@ func watchRouters(ctx context.Context, r *Report, c *config.VRRP) (finish func()
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		if adverts, err = listen(ctx); err == nil {
+		adverts, err = listen(ctx)
+		if err == nil {
 			h, err = readHost() // a VIP may have moved meanwhile
 		}
 		done <- err
@@ -49,7 +50,8 @@ func examineRouters(r *Report, c *config.VRRP, h *host, adverts []heard) {
 			continue
 		}
 		router := newRouter(in, h, adverts)
-		if router.examine(r, tracks[in.Name]); router.holds && len(router.theirs) == 0 {
+		router.examine(r, tracks[in.Name])
+		if router.holds && len(router.theirs) == 0 {
 			r.Skip("the other directors: a BACKUP is silent, so run the doctor there too", "其他调度器：BACKUP 不发送通告，请在那里也运行一次诊断")
 		}
 	}
@@ -95,7 +97,8 @@ func expectedOf(in *config.Instance) vrrp.Expected {
 		e.Peers = append(e.Peers, vrrp.Peer{Addr: p.Addr})
 	}
 	if in.Auth != nil {
-		if e.Auth = vrrp.AuthPass; in.Auth.AH {
+		e.Auth = vrrp.AuthPass
+		if in.Auth.AH {
 			e.Auth = vrrp.AuthAH
 		}
 		copy(e.Password[:], in.Auth.Password)
@@ -136,7 +139,8 @@ func (r *router) examinePeer(report *Report, theirs []heard) {
 	otherGroup := last.Destination.IsMulticast() && (len(r.Peers) > 0 || last.Destination != r.Multicast)
 	if m.Setting == "" && otherGroup {
 		m = vrrp.Mismatch{Sender: last.Source, Ours: r.Multicast.String(), Theirs: last.Destination.String()}
-		if m.Setting = "vrrp_mcast_group4"; r.Family == lvs.IPv6 {
+		m.Setting = "vrrp_mcast_group4"
+		if r.Family == lvs.IPv6 {
 			m.Setting = "vrrp_mcast_group6"
 		}
 	}
@@ -178,13 +182,15 @@ func (r *router) twoMasters(report *Report, theirs heard) {
 
 // examineTrackers infers a failing tracker from the priority that a MASTER advertises, without running a script.
 func (r *router) examineTrackers(report *Report, track *config.Track) {
-	healthy, names := r.Priority, []string(nil)
+	healthy := r.Priority
+	names := []string(nil)
 	for _, t := range slices.Concat(track.Scripts, track.Processes, track.Interfaces, track.BFD) {
 		if t.Reverse { // its state in a healthy site is not known
 			return
 		}
 		if t.Weight != 0 {
-			healthy, names = healthy+max(t.Weight, 0), append(names, t.Name)
+			healthy = healthy + max(t.Weight, 0)
+			names = append(names, t.Name)
 		}
 	}
 	if len(names) == 0 || r.Priority == vrrp.OwnerPriority || slices.ContainsFunc(track.Files, func(t config.Tracked) bool { return t.Weight != 0 }) {

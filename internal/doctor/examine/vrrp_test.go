@@ -38,7 +38,9 @@ func adverts(t *testing.T, sender string, change func(*vrrp.Advert), seconds ...
 		t.Fatal("an advert was not parsed")
 	}
 	for _, s := range seconds {
-		h.At, h.index, h.outgoing = time.Unix(0, int64(s*1e9)), 2, sender == "192.0.2.1"
+		h.At = time.Unix(0, int64(s*1e9))
+		h.index = 2
+		h.outgoing = sender == "192.0.2.1"
 		all = append(all, h)
 	}
 	return all
@@ -73,8 +75,10 @@ func TestAdverts(t *testing.T) {
 		{"no MASTER", false, nil, "vrrp_no_adverts here"},
 		{"a failing script", true, adverts(t, "192.0.2.1", priority(95), 0, 1, 2), "track_weight_too_small here"},
 	} {
-		h, r := hostWith("192.0.2.1/24"), NewReport()
-		if r.Machine = "here"; row.holds {
+		h := hostWith("192.0.2.1/24")
+		r := NewReport()
+		r.Machine = "here"
+		if row.holds {
 			h = hostWith("192.0.2.1/24", "192.0.2.100/32")
 		}
 		newRouter(&d.Config.VRRP.Instances[0], h, row.heard).examine(r, d.Config.VRRP.Tracks()["VI_1"])

@@ -36,8 +36,11 @@ func accepts(addr netip.Addr, kind int) (bool, error) {
 	}
 	if kind == unix.SOCK_DGRAM {
 		err = unix.Sendto(client, []byte{0}, 0, to)
-	} else if err = unix.Listen(server, 1); err == nil {
-		err = unix.Connect(client, to)
+	} else {
+		err = unix.Listen(server, 1)
+		if err == nil {
+			err = unix.Connect(client, to)
+		}
 	}
 	if err != nil && !errors.Is(err, unix.EINPROGRESS) {
 		return false, err

@@ -50,10 +50,13 @@ func NewConn(link, mtu int, nextHop MAC, from netip.Addr, to netip.AddrPort) (*C
 	c.socket = os.NewFile(uintptr(fd), "packet socket")
 	peer := &unix.SockaddrLinklayer{Ifindex: link, Protocol: networkOrder(etherTypeOf(from)), Halen: uint8(len(nextHop))}
 	copy(peer.Addr[:], nextHop[:])
-	c.first, c.ourMSS = rand.Uint32(), uint16(min(mtu, window)-ipHeaderLength(from)-20)
+	c.first = rand.Uint32()
+	c.ourMSS = uint16(min(mtu, window) - ipHeaderLength(from) - 20)
 	c.send = func(t *layers.TCP, data []byte) {
 		ip := ipHeader(from, to.Addr(), layers.IPProtocolTCP)
-		t.SrcPort, t.DstPort, t.Window = layers.TCPPort(c.from.Port()), layers.TCPPort(to.Port()), window
+		t.SrcPort = layers.TCPPort(c.from.Port())
+		t.DstPort = layers.TCPPort(to.Port())
+		t.Window = window
 		_ = t.SetNetworkLayerForChecksum(ip)                                   // fails only for a layer that is not IP
 		_ = unix.Sendto(fd, serialize(ip, t, gopacket.Payload(data)), 0, peer) // like any lost packet
 	}
@@ -80,7 +83,8 @@ func ipHeaderLength(a netip.Addr) int {
 
 // portFilter returns a program that keeps whole TCP packets from and to a port.
 func portFilter(family netip.Addr, port uint16) []bpf.Instruction {
-	protocolAt, header := uint32(9), uint32(ipHeaderLength(family))
+	protocolAt := uint32(9)
+	header := uint32(ipHeaderLength(family))
 	if family.Is6() {
 		protocolAt = 6
 	}
@@ -138,7 +142,9 @@ func (c *Conn) handle(packet []byte) {
 	if !ok {
 		return
 	}
-	switch from, to := netip.AddrPortFrom(p.from, uint16(t.SrcPort)), netip.AddrPortFrom(p.to, uint16(t.DstPort)); {
+	from := netip.AddrPortFrom(p.from, uint16(t.SrcPort))
+	to := netip.AddrPortFrom(p.to, uint16(t.DstPort))
+	switch {
 	case from == c.to && to == c.from:
 		c.take(t)
 	case from == c.from && to == c.to && !c.open:

@@ -28,7 +28,8 @@ func TestConn(t *testing.T) {
 			var mac MAC
 			there(func() {
 				links.AddAddress(t, "far", family[1]+family[2])
-				listener, mac = must.Get(net.Listen("tcp", ":80")), MAC(links.Device(t, "far").Attrs().HardwareAddr)
+				listener = must.Get(net.Listen("tcp", ":80"))
+				mac = MAC(links.Device(t, "far").Attrs().HardwareAddr)
 				must.Run(t, "ip", "neighbour", "add", family[0], "dev", "far", "lladdr", "02:00:00:00:00:01")
 			})
 			must.Run(t, "ip", "link", "set", "near", "address", "02:00:00:00:00:01")

@@ -32,7 +32,8 @@ const (
 
 // Resolve returns the MACs that answer each query. A query that could not be sent is missing from the result.
 func (s *Session) Resolve(ctx context.Context, queries []Query) map[Query][]MAC {
-	owners, byTarget := map[Query][]MAC{}, map[netip.Addr][]Query{}
+	owners := map[Query][]MAC{}
+	byTarget := map[netip.Addr][]Query{}
 	for _, q := range queries {
 		if !slices.Contains(byTarget[q.Target], q) {
 			byTarget[q.Target] = append(byTarget[q.Target], q)
@@ -52,7 +53,8 @@ func (s *Session) Resolve(ctx context.Context, queries []Query) map[Query][]MAC 
 		for _, same := range byTarget {
 			for _, q := range same {
 				if len(owners[q]) == 0 && (attempt == 0 || !q.Ours) && s.send(q.frame()) == nil {
-					owners[q], open = nil, append(open, q)
+					owners[q] = nil
+					open = append(open, q)
 					s.drain(handle)
 				}
 			}

@@ -47,16 +47,21 @@ func TestFrames(t *testing.T) {
 // TestAnswers sends packets through the socket's filter and match, whole and cut short.
 func TestAnswers(t *testing.T) {
 	for _, family := range [][3]string{{"192.0.2.1", "192.0.2.100", "192.0.2.11"}, {"2001:db8::1", "2001:db8::100", "2001:db8::11"}} {
-		us, vip, server := addr(family[0]), addr(family[1]), addr(family[2])
+		us := addr(family[0])
+		vip := addr(family[1])
+		server := addr(family[2])
 		sent := SYN{From: us, To: netip.AddrPortFrom(vip, 80), Tunnel: Tunnel{From: us, To: server}}
 		reply := func(from netip.Addr, to uint16, tcp layers.TCP) []byte {
-			tcp.SrcPort, tcp.ACK = 80, true
+			tcp.SrcPort = 80
+			tcp.ACK = true
 			return SYN{From: from, To: netip.AddrPortFrom(us, to)}.frame(&tcp).data
 		}
 		rejection := func(n uint32) []byte {
-			protocol, header := layers.IPProtocolICMPv4, []byte{3, 2, 7: 0}
+			protocol := layers.IPProtocolICMPv4
+			header := []byte{3, 2, 7: 0}
 			if us.Is6() {
-				protocol, header = layers.IPProtocolICMPv6, []byte{4, 1, 7: 0}
+				protocol = layers.IPProtocolICMPv6
+				header = []byte{4, 1, 7: 0}
 			}
 			quoted := sent.frame(&layers.TCP{SrcPort: port, Seq: n, SYN: true}).data
 			return serialize(ipHeader(server, us, protocol), gopacket.Payload(slices.Concat(header, quoted)))
@@ -103,7 +108,8 @@ func TestEchoesThatReturn(t *testing.T) {
 		us, vip := addr(family[0]), addr(family[1])
 		sent := SYN{From: us, To: netip.AddrPortFrom(vip, 0), Ping: true, Returns: true}
 		control, plain := sent, sent
-		control.To, plain.Returns = netip.AddrPortFrom(us, 0), false
+		control.To = netip.AddrPortFrom(us, 0)
+		plain.Returns = false
 		p, _ := parseIP(sent.frame(&layers.TCP{SrcPort: port, Seq: seq}).data)
 		for open, want := range map[SYN]Outcome{sent: Accepted, control: NotSent, plain: NotSent} {
 			if _, got := (&Session{port: port}).match(p, map[uint32]SYN{seq: open}); got != want {

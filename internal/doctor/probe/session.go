@@ -44,7 +44,8 @@ func Open(arpOnly bool) (*Session, error) {
 		return nil, fmt.Errorf("create an epoll instance: %w", err)
 	}
 	err = unix.SetNonblock(epoll, true) // so that Go's poller waits for it, and no thread does
-	s, types := &Session{epoll: os.NewFile(uintptr(epoll), "epoll")}, etherTypes[:1]
+	s := &Session{epoll: os.NewFile(uintptr(epoll), "epoll")}
+	types := etherTypes[:1]
 	if !arpOnly && err == nil {
 		types = etherTypes
 		s.reserved, s.port, err = reservePort()

@@ -21,7 +21,8 @@ func networkOrder(n uint16) uint16 {
 // reservePort returns a TCP socket that is bound to a free port, so that no connection of the host gets that port.
 func reservePort() (fd int, port uint16, err error) {
 	var wildcard unix.Sockaddr = &unix.SockaddrInet6{}
-	if fd, err = unix.Socket(unix.AF_INET6, unix.SOCK_STREAM|socketFlags, 0); err == nil {
+	fd, err = unix.Socket(unix.AF_INET6, unix.SOCK_STREAM|socketFlags, 0)
+	if err == nil {
 		err = unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_V6ONLY, 0)
 	} else { // the kernel has no IPv6
 		wildcard = &unix.SockaddrInet4{}
@@ -83,7 +84,8 @@ func listenWith(etherType uint16, program []bpf.Instruction) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err = attach(fd, program); err == nil {
+	err = attach(fd, program)
+	if err == nil {
 		err = unix.Bind(fd, &unix.SockaddrLinklayer{Protocol: networkOrder(etherType)})
 	}
 	if err != nil {
@@ -94,14 +96,19 @@ func listenWith(etherType uint16, program []bpf.Instruction) (int, error) {
 
 // filter returns a program that keeps ARP replies, ICMP, and TCP to the port.
 func filter(etherType, port uint16) []bpf.Instruction {
-	keep, drop := bpf.RetConstant{Val: snapLength}, bpf.RetConstant{}
+	keep := bpf.RetConstant{Val: snapLength}
+	drop := bpf.RetConstant{}
 	if etherType == unix.ETH_P_ARP {
 		const operation, reply = 6, 2
 		return []bpf.Instruction{bpf.LoadAbsolute{Off: operation, Size: 2}, bpf.JumpIf{Val: reply, SkipFalse: 1}, keep, drop}
 	}
-	protocolAt, icmp, header := uint32(9), uint32(unix.IPPROTO_ICMP), uint32(20)
+	protocolAt := uint32(9)
+	icmp := uint32(unix.IPPROTO_ICMP)
+	header := uint32(20)
 	if etherType == unix.ETH_P_IPV6 {
-		protocolAt, icmp, header = 6, unix.IPPROTO_ICMPV6, 40
+		protocolAt = 6
+		icmp = unix.IPPROTO_ICMPV6
+		header = 40
 	}
 	return []bpf.Instruction{
 		bpf.LoadAbsolute{Off: protocolAt, Size: 1},

@@ -67,12 +67,15 @@ func (s *stream) take(t *layers.TCP) {
 		}
 	default:
 		if n := t.Ack - s.first; t.ACK && n <= uint32(len(s.unacked)) {
-			s.first, s.unacked = t.Ack, s.unacked[n:]
+			s.first = t.Ack
+			s.unacked = s.unacked[n:]
 		}
 		if known := s.expected - t.Seq; s.err == nil && !t.SYN && known <= uint32(len(t.Payload)) {
 			s.received = append(s.received, t.Payload[known:]...)
-			if s.expected = t.Seq + uint32(len(t.Payload)); t.FIN {
-				s.expected, s.err = s.expected+1, io.EOF
+			s.expected = t.Seq + uint32(len(t.Payload))
+			if t.FIN {
+				s.expected = s.expected + 1
+				s.err = io.EOF
 			}
 		}
 		if len(t.Payload) > 0 || t.FIN || t.SYN {
@@ -91,7 +94,10 @@ func (s *stream) takeFirst(t *layers.TCP) {
 	case t.RST:
 		s.err = syscall.ECONNREFUSED
 	case t.SYN:
-		s.open, s.first, s.expected, s.segment = true, t.Ack, t.Seq+1, defaultSegment
+		s.open = true
+		s.first = t.Ack
+		s.expected = t.Seq + 1
+		s.segment = defaultSegment
 		for _, o := range t.Options {
 			if o.OptionType == layers.TCPOptionKindMSS && len(o.OptionData) == 2 {
 				s.segment = min(max(int(binary.BigEndian.Uint16(o.OptionData)), defaultSegment), largestSegment)

@@ -21,7 +21,8 @@ func segment(flags string, seq, ack uint32, data string) *layers.TCP {
 
 // TestStream feeds segments to a stream whose SYN has the number 9, and then ends it. It writes 600 bytes once it is open.
 func TestStream(t *testing.T) {
-	synAck, opening := segment("SA", 99, 10, ""), "A 10 100 0, A 10 100 536, A 546 100 64, "
+	synAck := segment("SA", 99, 10, "")
+	opening := "A 10 100 0, A 10 100 536, A 546 100 64, "
 	wide := segment("SA", 99, 10, "")
 	wide.Options = []layers.TCPOption{{OptionType: layers.TCPOptionKindMSS, OptionData: []byte{5, 0}}}
 	for name, row := range map[string]struct {
@@ -57,10 +58,14 @@ func TestStream(t *testing.T) {
 			sent = append(sent, fmt.Sprint(flags, " ", t.Seq, t.Ack, len(data)))
 		}}
 		for _, in := range row.in {
-			if was := s.open; in == nil {
+			was := s.open
+			if in == nil {
 				s.repeat()
-			} else if s.take(in); s.open && !was {
-				s.write(make([]byte, 600))
+			} else {
+				s.take(in)
+				if s.open && !was {
+					s.write(make([]byte, 600))
+				}
 			}
 		}
 		s.end()
@@ -73,7 +78,8 @@ func TestStream(t *testing.T) {
 func TestLoopEndsWithFIN(t *testing.T) {
 	var fins []bool
 	s := &stream{err: ErrLooped, send: func(t *layers.TCP, _ []byte) { fins = append(fins, t.FIN) }}
-	if s.end(); !slices.Equal(fins, []bool{true, false}) {
+	s.end()
+	if !slices.Equal(fins, []bool{true, false}) {
 		t.Errorf("the segments have FIN: %v", fins)
 	}
 }

@@ -81,7 +81,8 @@ func (s *Session) knock(ctx context.Context, syns []SYN) map[SYN]Answer {
 	first := rand.Uint32()
 	for i, p := range syns {
 		if _, repeated := answers[p]; !repeated {
-			answers[p], open[(first+uint32(i))<<markBits|Mark] = Answer{}, p
+			answers[p] = Answer{}
+			open[(first+uint32(i))<<markBits|Mark] = p
 		}
 	}
 	muted := map[[2]netip.AddrPort]bool{}
@@ -128,7 +129,8 @@ func (s *Session) match(p ipPacket, open map[uint32]SYN) (uint32, Outcome) {
 		return 0, NotSent
 	}
 	seq := binary.BigEndian.Uint32(p.payload[8:]) - 1
-	if sent, ok := open[seq]; ok && sent.To == netip.AddrPortFrom(p.from, binary.BigEndian.Uint16(p.payload)) {
+	sent, ok := open[seq]
+	if ok && sent.To == netip.AddrPortFrom(p.from, binary.BigEndian.Uint16(p.payload)) {
 		switch p.payload[flagsAt] & (syn | rst | ack) {
 		case syn | ack:
 			return seq, Accepted

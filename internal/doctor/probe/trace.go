@@ -76,9 +76,11 @@ func fateIn(data []byte, open map[uint32]Trace) (uint32, Fate) {
 	if !ok || len(p.payload) < icmpHeader {
 		return 0, Fate{}
 	}
-	fate, echo := fateOf(p), p
+	fate := fateOf(p)
+	echo := p
 	if !fate.Arrived { // an error quotes the request
-		if echo, ok = parseIP(p.payload[icmpHeader:]); !ok || len(echo.payload) < icmpHeader {
+		echo, ok = parseIP(p.payload[icmpHeader:])
+		if !ok || len(echo.payload) < icmpHeader {
 			return 0, Fate{}
 		}
 	}

@@ -11,8 +11,11 @@ import (
 func TestFates(t *testing.T) {
 	const number = 0x12345678
 	for i, family := range [][3]string{{"192.0.2.1", "198.51.100.100", "203.0.113.1"}, {"2001:db8::1", "2001:db8::100", "2001:db8::fe"}} {
-		us, vip, router := addr(family[0]), addr(family[1]), addr(family[2])
-		sent, protocol := Trace{From: us, To: vip}, []layers.IPProtocol{layers.IPProtocolICMPv4, layers.IPProtocolICMPv6}[i]
+		us := addr(family[0])
+		vip := addr(family[1])
+		router := addr(family[2])
+		sent := Trace{From: us, To: vip}
+		protocol := []layers.IPProtocol{layers.IPProtocolICMPv4, layers.IPProtocolICMPv6}[i]
 		request := sent.frame(number).data
 		if p, _ := parseIP(request); p.hops != 2 {
 			t.Errorf("a trace to %v lives for %d hops", vip, p.hops)
@@ -38,7 +41,8 @@ func TestFates(t *testing.T) {
 				if n < len(row.data) {
 					want = Fate{}
 				}
-				if at, got := fateIn(row.data[:n], map[uint32]Trace{number: sent}); got != want || got != (Fate{}) && at != number {
+				at, got := fateIn(row.data[:n], map[uint32]Trace{number: sent})
+				if got != want || got != (Fate{}) && at != number {
 					t.Errorf("%s, %v, %d bytes: got %+v, want %+v", name, us, n, got, want)
 				}
 			}

@@ -58,7 +58,8 @@ func Send(ctx context.Context, q *Request) Result {
 		r = byPackets(ctx, q, w)
 	}
 	if r.Stage == checker.Looped && q.AtHome && h.hasVIP {
-		r.Progress, r.AtHome = byKernel(ctx, q, w.source).Progress, true
+		r.Progress = byKernel(ctx, q, w.source).Progress
+		r.AtHome = true
 	}
 	if q.ByRouter {
 		r.Router = w.nextHop

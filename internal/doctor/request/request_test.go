@@ -24,7 +24,8 @@ import (
 var addr, prefix = netip.MustParseAddr, netip.MustParsePrefix
 
 func TestWayTo(t *testing.T) {
-	lan, gateway := route{to: prefix("192.0.2.0/24"), link: 2}, route{prefix("0.0.0.0/0"), 2, addr("192.0.2.254")}
+	lan := route{to: prefix("192.0.2.0/24"), link: 2}
+	gateway := route{prefix("0.0.0.0/0"), 2, addr("192.0.2.254")}
 	own := []address{{prefix("192.0.2.9/24"), 3}, {prefix("203.0.113.9/32"), 2}, {prefix("192.0.2.11/24"), 2}}
 	copies := []route{{to: prefix("192.0.2.100/32"), link: 4}, {to: prefix("192.0.2.0/25"), link: loopback}, gateway, lan}
 	for name, row := range map[string]struct {
@@ -81,7 +82,8 @@ func TestSend(t *testing.T) {
 		for byRouter, router := range map[bool]netip.Addr{false: {}, true: addr("192.0.2.254")} {
 			for port, want := range map[uint16]checker.Stage{80: checker.WrongStatus, 81: checker.SYNRefused} {
 				q := &Request{Visit: checker.Visit{URL: "http://a/", Timeout: 30 * time.Second}, To: netip.AddrPortFrom(addr("192.0.2.100"), port), ByRouter: byRouter}
-				if r := Send(t.Context(), q); r.Stage != want || r.Router != router || r.From.Addr() != addr("192.0.2.11") || r.From.Port() == 0 || r.AtHome {
+				r := Send(t.Context(), q)
+				if r.Stage != want || r.Router != router || r.From.Addr() != addr("192.0.2.11") || r.From.Port() == 0 || r.AtHome {
 					t.Errorf("%+v: got %+v", q, r)
 				}
 			}
@@ -105,9 +107,11 @@ func TestHandler(t *testing.T) {
 		`{`: "unexpected EOF",
 	} {
 		for range mostAtOnce + 1 {
-			w, got := httptest.NewRecorder(), Result{}
+			w := httptest.NewRecorder()
+			got := Result{}
 			handler(w, httptest.NewRequest(http.MethodPost, Path, strings.NewReader(body)))
-			if must.NoError(t, json.Unmarshal(w.Body.Bytes(), &got)); !strings.HasPrefix(got.Reason, want) {
+			must.NoError(t, json.Unmarshal(w.Body.Bytes(), &got))
+			if !strings.HasPrefix(got.Reason, want) {
 				t.Fatalf("%s: got %+v, want %q", body, got, want)
 			}
 		}

@@ -47,10 +47,12 @@ func (h *host) wayTo(vip netip.Addr, byRouter bool) (way, error) {
 	}
 	w := way{link: best.link, nextHop: vip, plain: !h.hasVIP && best.gateway.IsValid() == byRouter}
 	if byRouter {
-		if best, found = h.routeTo(vip, true); !found {
+		best, found = h.routeTo(vip, true)
+		if !found {
 			return way{}, errors.New("it has no gateway")
 		}
-		w.link, w.nextHop = best.link, best.gateway
+		w.link = best.link
+		w.nextHop = best.gateway
 	} else if best.gateway.IsValid() {
 		return way{}, errors.New("the VIP is not on its network")
 	} else if slices.ContainsFunc(h.addresses, func(a address) bool { return a.link == w.link && a.prefix.Addr() == vip }) {
@@ -58,7 +60,8 @@ func (h *host) wayTo(vip netip.Addr, byRouter bool) (way, error) {
 	}
 	for _, near := range []bool{true, false} {
 		for _, a := range h.addresses {
-			if w.source = a.prefix.Addr(); a.link == w.link && w.source != vip && (!near || a.prefix.Contains(w.nextHop)) {
+			w.source = a.prefix.Addr()
+			if a.link == w.link && w.source != vip && (!near || a.prefix.Contains(w.nextHop)) {
 				return w, nil
 			}
 		}
@@ -71,7 +74,8 @@ func (h *host) routeTo(vip netip.Addr, needsGateway bool) (best route, found boo
 	for _, r := range h.routes {
 		own := r.link == loopback || h.hasVIP && r.to.IsSingleIP()
 		if r.to.Contains(vip) && (r.gateway.IsValid() || !needsGateway && !own) && r.to.Bits() > best.to.Bits() {
-			best, found = r, true
+			best = r
+			found = true
 		}
 	}
 	return best, found
@@ -96,7 +100,8 @@ func readHost(vip netip.Addr) (*host, error) {
 	for i := range routes {
 		r := &routes[i]
 		if len(r.MultiPath) > 0 {
-			r.LinkIndex, r.Gw = r.MultiPath[0].LinkIndex, r.MultiPath[0].Gw
+			r.LinkIndex = r.MultiPath[0].LinkIndex
+			r.Gw = r.MultiPath[0].Gw
 		}
 		gateway, _ := netip.AddrFromSlice(r.Gw)
 		to, err := netip.ParsePrefix(r.Dst.String())

@@ -85,7 +85,8 @@ func (r *Recording) read(socket *packet.Conn, port lab.Port) {
 		if !ok {
 			continue
 		}
-		p.Node, p.Network = port.Node, port.Network
+		p.Node = port.Node
+		p.Network = port.Network
 		r.mu.Lock()
 		r.packets = append(r.packets, p)
 		r.mu.Unlock()
@@ -123,7 +124,8 @@ func (r *Recording) settle() {
 	for waited := time.Duration(0); silent < quiet && waited < stopLimit; waited += step {
 		before := len(r.Packets())
 		time.Sleep(step)
-		if silent += step; len(r.Packets()) > before {
+		silent += step
+		if len(r.Packets()) > before {
 			silent = 0
 		}
 	}

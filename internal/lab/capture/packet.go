@@ -61,7 +61,8 @@ func Decode(frame []byte) (p Packet, ok bool) {
 	}
 	makeChecksum(plain)
 	copy(frame[len(frame)-len(plain)+ethernetHeader:], plain[ethernetHeader:])
-	if p, ok = decode(plain); ok {
+	p, ok = decode(plain)
+	if ok {
 		p = p.wrapped(tunnel, frame)
 	}
 	return p, ok
@@ -78,8 +79,12 @@ func decode(frame []byte) (p Packet, ok bool) {
 	if err := tcp.SetNetworkLayerForChecksum(decoded.NetworkLayer()); err != nil {
 		return Packet{}, false
 	}
-	p.From, p.To = ethernet.SrcMAC, ethernet.DstMAC
-	p.Seq, p.Ack, p.Flags, p.Payload = tcp.Seq, tcp.Ack, flags(tcp), tcp.Payload
+	p.From = ethernet.SrcMAC
+	p.To = ethernet.DstMAC
+	p.Seq = tcp.Seq
+	p.Ack = tcp.Ack
+	p.Flags = flags(tcp)
+	p.Payload = tcp.Payload
 	p.Fields = []Field{
 		{DestinationMAC, p.To.String(), 0, 6},
 		{SourceMAC, p.From.String(), 6, 12},

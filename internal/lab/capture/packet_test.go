@@ -59,7 +59,8 @@ func tcp() *layers.TCP {
 // texts is a packet without the places of its fields, for comparison.
 func texts(p Packet) Packet {
 	for i := range p.Fields {
-		p.Fields[i].start, p.Fields[i].end = 0, 0
+		p.Fields[i].start = 0
+		p.Fields[i].end = 0
 	}
 	p.Data = nil
 	return p
@@ -84,7 +85,8 @@ func TestDecode(t *testing.T) {
 		},
 	}
 	v6 := v4
-	v6.Source, v6.Destination = netip.MustParseAddrPort("[2001:db8:1::10]:40000"), netip.MustParseAddrPort("[2001:db8:2::100]:80")
+	v6.Source = netip.MustParseAddrPort("[2001:db8:1::10]:40000")
+	v6.Destination = netip.MustParseAddrPort("[2001:db8:2::100]:80")
 	v6.Fields = []Field{
 		v4.Fields[0], v4.Fields[1],
 		{Name: "hop limit", Text: "63"},
@@ -94,7 +96,8 @@ func TestDecode(t *testing.T) {
 		{Name: "TCP checksum", Text: "0xe470"},
 	}
 	damaged := v4
-	damaged.Payload, damaged.Damage = []byte("PUT / HTTP/1.1"), "TCP checksum 0x4286, computed 0x3976"
+	damaged.Payload = []byte("PUT / HTTP/1.1")
+	damaged.Damage = "TCP checksum 0x4286, computed 0x3976"
 	put := frame(t, ipv4(layers.IPProtocolTCP), tcp(), body)
 	copy(put[len(put)-len(body):], "PUT")
 
@@ -155,7 +158,9 @@ func TestDifferences(t *testing.T) {
 			if name == "IPv6" {
 				delete(want, TTL)
 				delete(want, IPChecksum)
-				want[HopLimit], want[SourceAddr], want[DestinationAddr] = 1, 16, 16
+				want[HopLimit] = 1
+				want[SourceAddr] = 16
+				want[DestinationAddr] = 16
 			}
 			if diff := cmp.Diff(want, bytesOf); diff != "" {
 				t.Errorf("bytes that make a field differ (-want +got):\n%s", diff)

@@ -65,9 +65,11 @@ func (t *Tunnel) open(protocol layers.IPProtocol, payload []byte) []byte {
 		if len(payload) < udp+gue || binary.BigEndian.Uint16(payload[2:]) != lab.TunnelPort {
 			return nil
 		}
-		t.Kind, header = "GUE", udp+gue+int(payload[udp]&0x1f)*4
+		t.Kind = "GUE"
+		header = udp + gue + int(payload[udp]&0x1f)*4
 	case layers.IPProtocolGRE:
-		t.Kind, header = "GRE", gre
+		t.Kind = "GRE"
+		header = gre
 		if len(payload) > 0 && payload[0]&0x80 != 0 { // with a checksum
 			header += 4
 		}
@@ -81,7 +83,8 @@ func (t *Tunnel) open(protocol layers.IPProtocol, payload []byte) []byte {
 // shifts the offsets of the inner header fields by the length of the tunnel headers.
 func (p Packet) wrapped(t Tunnel, frame []byte) Packet {
 	const ethernet = 14
-	p.Data, p.Tunnel = slices.Clone(frame), &t
+	p.Data = slices.Clone(frame)
+	p.Tunnel = &t
 	for i := range p.Fields {
 		if p.Fields[i].start >= ethernet {
 			p.Fields[i].start += t.Length
@@ -104,7 +107,8 @@ func outerDamage(frame []byte) string {
 			return fmt.Sprintf("outer IPv4 checksum %#04x, computed %#04x", result.Actual, result.Correct)
 		}
 	}
-	if udp, ok := decoded.TransportLayer().(*layers.UDP); ok && udp.SetNetworkLayerForChecksum(network) == nil {
+	udp, ok := decoded.TransportLayer().(*layers.UDP)
+	if ok && udp.SetNetworkLayerForChecksum(network) == nil {
 		if err, result := udp.VerifyChecksum(); err != nil || !result.Valid {
 			return fmt.Sprintf("outer UDP checksum %#04x, computed %#04x", result.Actual, result.Correct)
 		}

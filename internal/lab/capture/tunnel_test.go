@@ -14,7 +14,8 @@ import (
 
 // TestDecodeTunnel: the inner packet is read as if it had come alone, and differs from itself in nothing.
 func TestDecodeTunnel(t *testing.T) {
-	from, to := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("198.51.100.11")
+	from := netip.MustParseAddr("192.0.2.1")
+	to := netip.MustParseAddr("198.51.100.11")
 	outer := func(protocol layers.IPProtocol) *layers.IPv4 {
 		return &layers.IPv4{Version: 4, TTL: 64, Protocol: protocol, SrcIP: from.AsSlice(), DstIP: to.AsSlice()}
 	}
@@ -41,7 +42,8 @@ func TestDecodeTunnel(t *testing.T) {
 			if diff := cmp.Diff(want, *got.Tunnel, cmp.Comparer(func(a, b netip.Addr) bool { return a == b })); diff != "" {
 				t.Errorf("tunnel (-want +got):\n%s", diff)
 			}
-			if differ := Differences(alone, got); differ != nil || got.Damage != "" || got.Rest() != alone.Rest() {
+			differ := Differences(alone, got)
+			if differ != nil || got.Damage != "" || got.Rest() != alone.Rest() {
 				t.Errorf("differs in %v, damage %q, rest %d and %d", differ, got.Damage, alone.Rest(), got.Rest())
 			}
 			got.Data[len(got.Data)-1] ^= 1

@@ -49,7 +49,11 @@ func Start(ctx context.Context, o Options) (*Server, error) {
 		}
 	}
 	c := mysql.NewConfig()
-	c.User, c.Net, c.Addr, c.MultiStatements, c.Logger = "root", "unix", s.Socket, true, &mysql.NopLogger{}
+	c.User = "root"
+	c.Net = "unix"
+	c.Addr = s.Socket
+	c.MultiStatements = true
+	c.Logger = &mysql.NopLogger{}
 	connector, err := mysql.NewConnector(c)
 	if err != nil {
 		return nil, err

@@ -17,9 +17,11 @@ func (s *Server) log() string { return filepath.Join(s.options.Folder, "log.err"
 
 func (s *Server) command() *exec.Cmd {
 	o := s.options
-	program, options := "mariadbd", append([]string{"--binlog-format=ROW", "--log-slave-updates"}, small...)
+	program := "mariadbd"
+	options := append([]string{"--binlog-format=ROW", "--log-slave-updates"}, small...)
 	if MySQL() != "" {
-		program, options = filepath.Join(MySQL(), "bin", "mysqld"), append([]string{"--gtid-mode=ON", "--enforce-gtid-consistency"}, SmallMySQL...)
+		program = filepath.Join(MySQL(), "bin", "mysqld")
+		options = append([]string{"--gtid-mode=ON", "--enforce-gtid-consistency"}, SmallMySQL...)
 	}
 	words := []string{
 		program, "--no-defaults", "--user=root", "--datadir=" + s.Data, "--socket=" + s.Socket, "--tmpdir=" + o.Folder,
@@ -42,7 +44,9 @@ func (s *Server) command() *exec.Cmd {
 // Restart stops the server if it runs, starts it on what is in its data directory now, and waits until it answers.
 func (s *Server) Restart(ctx context.Context) error {
 	s.Stop()
-	cmd, started, ended := s.command(), make(chan error), make(chan struct{})
+	cmd := s.command()
+	started := make(chan error)
+	ended := make(chan struct{})
 	go func() {
 		runtime.LockOSThread() // Pdeathsig fires when the thread that started the child ends
 		defer runtime.UnlockOSThread()
@@ -53,7 +57,8 @@ func (s *Server) Restart(ctx context.Context) error {
 	if err := <-started; err != nil {
 		return fmt.Errorf("start the server (Debian package mariadb-server, or DROVER_TEST_MYSQL): %w", err)
 	}
-	s.process, s.ended = cmd.Process, ended
+	s.process = cmd.Process
+	s.ended = ended
 	for s.DB.PingContext(ctx) != nil {
 		select {
 		case <-ended:

@@ -21,7 +21,8 @@ func verdict(name, complaint, detail string) Check {
 }
 
 func checkAnswers(shares []Share, failure string) []Check {
-	answered, unfair := 0, ""
+	answered := 0
+	unfair := ""
 	var parts []string
 	for _, s := range shares {
 		answered += s.Answers
@@ -104,7 +105,8 @@ func (e *evidence) checkCrossings(name string, c crossings, may []string, sent f
 		if complaint != "" {
 			break
 		}
-		if complaint = judge(p, may); complaint == "" {
+		complaint = judge(p, may)
+		if complaint == "" {
 			complaint = sent(p)
 		}
 		if complaint != "" {
@@ -192,7 +194,8 @@ func (e *evidence) toClient(p pair) string {
 // checkBypass checks that replies go from the servers straight to the router, and that none crosses the director's
 // port.
 func (e *evidence) checkBypass() Check {
-	complaint, sent := "", 0
+	complaint := ""
+	sent := 0
 	for _, rs := range lab.Servers {
 		for _, p := range e.fromService(rs) {
 			sent++

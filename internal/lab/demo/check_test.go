@@ -58,7 +58,8 @@ func (w wire) packet(t *testing.T) capture.Packet {
 	if !ok {
 		t.Fatal("the packet is not read")
 	}
-	p.Node, p.Network = w.node, w.network
+	p.Node = w.node
+	p.Network = w.network
 	return p
 }
 
@@ -231,7 +232,10 @@ func TestChecksTUN(t *testing.T) {
 		{"tunnel to nobody", set(requestOut, func(w *wire) { w.outer = "192.0.2.1 198.51.100.99" }), []string{tunnel + "the tunnel leads to 198.51.100.99"}},
 		{"window", set(requestOut, func(w *wire) { w.window = 9 }), []string{tunnel + "TCP checksum, other bytes changed"}},
 		{"not by the router", set(requestOut, func(w *wire) { w.to = nobody }), []string{tunnel + "went to 02:00:00:00:09:09"}},
-		{"reply through the director", set(replyAtRouter, func(w *wire) { w.node, w.network = lab.Director, "front" }), []string{bypass + "1 packets from 192.0.2.100:80 at the director's port"}},
+		{"reply through the director", set(replyAtRouter, func(w *wire) {
+			w.node = lab.Director
+			w.network = "front"
+		}), []string{bypass + "1 packets from 192.0.2.100:80 at the director's port"}},
 		{"reply lost", drop(replyAtRouter), []string{bypass + "1 packets sent by the servers, 0 at the router"}},
 	} {
 		t.Run(test.name, func(t *testing.T) {

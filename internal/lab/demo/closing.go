@@ -15,7 +15,8 @@ const closeTimeout = 10 * time.Second
 // awaitClose waits until the servers have closed the connections that they answered on. curl exits without waiting for
 // that, and the director counts the client's last ACK even if the recording has ended.
 func (s *stage) awaitClose(ctx context.Context, recording *capture.Recording, shares []Share) error {
-	answers, vip := 0, service(s.lab.Topology, s.family)
+	answers := 0
+	vip := service(s.lab.Topology, s.family)
 	for _, share := range shares {
 		answers += share.Answers
 	}

@@ -67,7 +67,8 @@ func (s *dataStage) loseAndRestore(ctx context.Context) {
 	const orders, cake = "SELECT COUNT(*), MAX(id) FROM shop.orders", "Cake: 4 euros\n"
 	s.heading("One more order comes in. Then a table and a folder are destroyed")
 	s.query(ctx, "INSERT INTO shop.orders VALUES (1001)")
-	want, before := s.query(ctx, orders), time.Now().Truncate(time.Second)
+	want := s.query(ctx, orders)
+	before := time.Now().Truncate(time.Second)
 	time.Sleep(time.Until(before.Add(time.Second))) // binary logs count in seconds
 	s.query(ctx, "DROP TABLE shop.orders")
 	s.enter(ctx, "rm -r /srv/www/shop")

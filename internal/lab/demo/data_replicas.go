@@ -59,7 +59,8 @@ func (s *dataStage) findAndRepair(ctx context.Context) {
 
 // startReplication starts another MariaDB on a server, and sets it up as the primary or as a replica.
 func (s *dataStage) startReplication(ctx context.Context, node string) error {
-	data, command := s.path(node, "mariadb/data"), "drover mariadb -f /srv/db.conf init"
+	data := s.path(node, "mariadb/data")
+	command := "drover mariadb -f /srv/db.conf init"
 	err := errors.Join(os.MkdirAll(data, 0o700), database.InstallMariaDB(ctx, data))
 	for name, text := range replicaFiles {
 		err = errors.Join(err, os.WriteFile(s.path(node, name), []byte(text), 0o600))

@@ -64,7 +64,8 @@ func (s *dataStage) startServers(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		daemons, s.stops = append(daemons, daemon), append(s.stops, daemon.Stop)
+		daemons = append(daemons, daemon)
+		s.stops = append(s.stops, daemon.Stop)
 		if err := s.startServer(ctx, node); err != nil {
 			return fmt.Errorf("start %s: %w", node, err)
 		}

@@ -186,7 +186,8 @@ func (s *stage) run(ctx context.Context, node, line string) (string, error) {
 	}
 	cmd.Env = append(cmd.Env, "no_proxy=*")
 	var output strings.Builder
-	cmd.Stdout, cmd.Stderr = &output, &output
+	cmd.Stdout = &output
+	cmd.Stderr = &output
 	err := s.lab.Start(node, cmd)
 	if err == nil {
 		err = cmd.Wait()

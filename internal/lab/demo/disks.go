@@ -73,7 +73,8 @@ func (s *diskStage) daemonCommand(line string) *exec.Cmd {
 	ctx, stop := context.WithCancel(context.Background())
 	words := strings.Fields(line)
 	cmd := s.lab.Command(ctx, words[0], words[1:]...)
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(unix.SIGTERM) }, 10*time.Second
+	cmd.Cancel = func() error { return cmd.Process.Signal(unix.SIGTERM) }
+	cmd.WaitDelay = 10 * time.Second
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	s.stops = append(s.stops, func() {
 		stop()
@@ -104,8 +105,11 @@ func (s *diskStage) start(node string, cmd *exec.Cmd) error {
 func (s *diskStage) shell(ctx context.Context, node, line string) (string, error) {
 	cmd := s.lab.Command(ctx, "bash", "-c", line)
 	var output strings.Builder
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(cmd.Env, "no_proxy=*"), &output, &output
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(unix.SIGTERM) }, 10*time.Second
+	cmd.Env = append(cmd.Env, "no_proxy=*")
+	cmd.Stdout = &output
+	cmd.Stderr = &output
+	cmd.Cancel = func() error { return cmd.Process.Signal(unix.SIGTERM) }
+	cmd.WaitDelay = 10 * time.Second
 	err := s.start(node, cmd)
 	if err == nil {
 		err = cmd.Wait()

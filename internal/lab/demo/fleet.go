@@ -109,16 +109,19 @@ func (s *fleetStage) showRoute(ctx context.Context, check string, want int) erro
 }
 
 func (s *fleetStage) addServer(ctx context.Context) error {
-	f, added := s.fleet, lab.Servers[2]
+	f := s.fleet
+	added := lab.Servers[2]
 	s.show(Heading("A registry adds a server"))
 	arrivals := f.Arrive(fleetRate, f.Services()...)
-	list, began := fmt.Sprintf(`[{"targets": ["%v:80"]}]`, s.lab.Topology.Addr(added, lab.V4)), time.Now()
+	list := fmt.Sprintf(`[{"targets": ["%v:80"]}]`, s.lab.Topology.Addr(added, lab.V4))
+	began := time.Now()
 	s.show(Command{Node: "directors", Line: "echo '" + list + "' > /etc/drover/web.json"})
 	err := atomicfile.Write(f.File("web.json"), []byte(list+"\n"), 0o644)
 	for err == nil && arrivals.Count().Served[added] == 0 && time.Since(began) < waitTimeout {
 		err = sleep.For(ctx, 50*time.Millisecond)
 	}
-	took, count := time.Since(began), arrivals.End()
+	took := time.Since(began)
+	count := arrivals.End()
 	if err != nil {
 		return err
 	}
@@ -130,7 +133,8 @@ func (s *fleetStage) addServer(ctx context.Context) error {
 }
 
 func (s *fleetStage) cutPower(ctx context.Context) error {
-	f, victim := s.fleet, s.fleet.Directors[1]
+	f := s.fleet
+	victim := s.fleet.Directors[1]
 	s.show(Heading("A director loses power"))
 	arrivals := f.Arrive(fleetRate, f.Services()...)
 	s.show(Waiting{Text: fmt.Sprintf("%d open transfers, %d new connections a second", fleetOpen, fleetRate)})

@@ -64,7 +64,9 @@ func (s *haStage) loseDirector(ctx context.Context) ([]Check, error) {
 	}
 	now := time.Now()
 	s.load.finish()
-	asked, after, carried := s.load.between(killed, now), s.load.between(over, served), transfers.Tally()
+	asked := s.load.between(killed, now)
+	after := s.load.between(over, served)
+	carried := transfers.Tally()
 	s.show(Outage{
 		What: haDirector + " was killed, and came back", Requests: asked.all(), Failed: asked.failed, Silence: s.load.silence(killed, now),
 		Open: carried.Open + carried.Lost(), Broken: carried.Lost(), Longest: carried.Longest,

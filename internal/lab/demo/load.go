@@ -87,7 +87,8 @@ func (l *load) ask(ctx context.Context, client *http.Client, url string) {
 	if ctx.Err() != nil {
 		return
 	}
-	r.err, r.ended = err, time.Now()
+	r.err = err
+	r.ended = time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.requests = append(l.requests, r)

@@ -46,11 +46,13 @@ func RunProxy(ctx context.Context, cfg Config, show func(Event)) (Result, error)
 func (s *proxyStage) setUp(ctx context.Context) {
 	s.heading("Layer 7 behind layer 4, from one file")
 	s.show(Text(proxyPicture))
-	if s.err = s.startAll(ctx); s.err != nil {
+	s.err = s.startAll(ctx)
+	if s.err != nil {
 		return
 	}
 	s.show(Command{Node: lab.Director, Line: "cat /srv/keepalived.conf", Output: proxyConfig})
-	if _, s.err = s.typed(ctx, lab.Director, "drover status --wide=false"); s.err != nil {
+	_, s.err = s.typed(ctx, lab.Director, "drover status --wide=false")
+	if s.err != nil {
 		return
 	}
 	var want, got []string
@@ -68,11 +70,13 @@ func (s *proxyStage) splitByPath(ctx context.Context) {
 	var wrong string
 	var p page
 	for _, path := range append(slices.Sorted(maps.Keys(staticFiles)), "/index.php") {
-		if p, s.err = v.get(ctx, path); s.err != nil {
+		p, s.err = v.get(ctx, path)
+		if s.err != nil {
 			return
 		}
 		table.Rows = append(table.Rows, []string{siteURL + path, strconv.Itoa(p.status), p.proxy, p.server})
-		if content, ok := staticFiles[path]; ok && (p.status != http.StatusOK || p.pool() != "static" || p.body != content) {
+		content, ok := staticFiles[path]
+		if ok && (p.status != http.StatusOK || p.pool() != "static" || p.body != content) {
 			wrong = fmt.Sprintf("%s: status %d and %d bytes from %q", path, p.status, len(p.body), p.server)
 		}
 	}
@@ -96,11 +100,13 @@ func (s *proxyStage) keepByCookie(ctx context.Context) {
 	counted := 0 // visits that the session has counted right
 	for n := range visits {
 		p, err := v.get(ctx, "/index.php")
-		if s.err = err; err != nil {
+		s.err = err
+		if err != nil {
 			return
 		}
 		table.Rows = append(table.Rows, []string{p.proxy, p.server, strings.TrimSpace(p.body)})
-		proxies[p.proxy], servers[p.server] = true, true
+		proxies[p.proxy] = true
+		servers[p.server] = true
 		if p.body == s.phpPage(n+1) {
 			counted++
 		}
@@ -122,11 +128,13 @@ func (s *proxyStage) guardByNetwork(ctx context.Context) {
 	}{{lab.Client, http.StatusOK}, {lab.Gate, http.StatusForbidden}} {
 		for range proxyNodes {
 			p, err := s.newVisitor(from.node).get(ctx, path)
-			if s.err = err; err != nil {
+			s.err = err
+			if err != nil {
 				return
 			}
 			table.Rows = append(table.Rows, []string{p.from, siteURL + path, strconv.Itoa(p.status), p.proxy})
-			want, got = append(want, from.status), append(got, p.status)
+			want = append(want, from.status)
+			got = append(got, p.status)
 		}
 	}
 	s.show(table)

@@ -43,18 +43,21 @@ func (c *crowd) count(p page, err error) {
 		t = &c.after
 	}
 	if err != nil {
-		t.failed, t.reason = t.failed+1, err.Error()
+		t.failed = t.failed + 1
+		t.reason = err.Error()
 	} else {
 		t.servers[p.server]++
 	}
 	if !c.killed && t.all() >= crowdSize*pagesEach/3 {
-		c.killed, c.err = true, c.kill()
+		c.killed = true
+		c.err = c.kill()
 	}
 }
 
 // verdict holds if no page failed, and the victim had visitors to lose.
 func (c *crowd) verdict() Check {
-	complaint, all := "", c.before.all()+c.after.all()
+	complaint := ""
+	all := c.before.all() + c.after.all()
 	if failed := c.before.failed + c.after.failed; failed > 0 {
 		complaint = fmt.Sprintf("%d of %d failed: %s", failed, all, strings.TrimSpace(c.before.reason+" "+c.after.reason))
 	} else if c.before.servers[victim] == 0 || !c.killed {
@@ -92,7 +95,8 @@ func (s *proxyStage) killUnderLoad(ctx context.Context) {
 		})
 	}
 	visitors.Wait()
-	if s.err = cmp.Or(ctx.Err(), c.err); s.err != nil {
+	s.err = cmp.Or(ctx.Err(), c.err)
+	if s.err != nil {
 		return
 	}
 	s.show(c.table())

@@ -151,13 +151,15 @@ func (s *proxyStage) write(node, name, content string) error {
 
 func (s *proxyStage) startWebServer(ctx context.Context, name, address string) error {
 	folder := filepath.Join(disk, name)
-	port, command := 80, "nginx -p "+folder+" -c nginx.conf -e stderr"
+	port := 80
+	command := "nginx -p " + folder + " -c nginx.conf -e stderr"
 	files := map[string]string{name + "/nginx.conf": strings.NewReplacer("{name}", name, "{address}", address).Replace(webNginx)}
 	for path, content := range staticFiles {
 		files[name+"/www"+path] = content
 	}
 	if strings.HasPrefix(name, "php") {
-		port, command = 9000, fmt.Sprintf("env NAME=%s PHP_FCGI_MAX_REQUESTS=0 php-cgi -n -b %s:9000 -d session.save_path=%s", name, address, folder)
+		port = 9000
+		command = fmt.Sprintf("env NAME=%s PHP_FCGI_MAX_REQUESTS=0 php-cgi -n -b %s:9000 -d session.save_path=%s", name, address, folder)
 		files = map[string]string{"www/index.php": phpScript, "www/admin/index.php": phpScript}
 	}
 	err := os.MkdirAll(s.path(webNode, name), 0o755)
@@ -182,7 +184,8 @@ func (s *proxyStage) startProxy(ctx context.Context, node string, certificate []
 		err = errors.Join(err, os.Chown(s.path(node, name), proxyUser, proxyUser))
 	}
 	cmd := s.daemonCommand("/srv/drover proxy -f /srv/keepalived.conf --name main --stop-timeout 0 -i " + node)
-	cmd.Env, cmd.Dir = []string{proxyRun}, "/"
+	cmd.Env = []string{proxyRun}
+	cmd.Dir = "/"
 	cmd.SysProcAttr.Credential = &syscall.Credential{Uid: proxyUser, Gid: proxyUser}
 	cmd.SysProcAttr.AmbientCaps = []uintptr{unix.CAP_NET_BIND_SERVICE}
 	s.processes[node] = cmd

@@ -77,9 +77,11 @@ func (a *Arrivals) run(interval time.Duration, services []netip.AddrPort) {
 
 // connect starts a handshake, for which the first write waits. net.Dial would block the thread meanwhile.
 func connect(at netip.AddrPort) (*os.File, error) {
-	family, to := unix.AF_INET6, unix.Sockaddr(&unix.SockaddrInet6{Addr: at.Addr().As16(), Port: int(at.Port())})
+	family := unix.AF_INET6
+	to := unix.Sockaddr(&unix.SockaddrInet6{Addr: at.Addr().As16(), Port: int(at.Port())})
 	if at.Addr().Is4() {
-		family, to = unix.AF_INET, &unix.SockaddrInet4{Addr: at.Addr().As4(), Port: int(at.Port())}
+		family = unix.AF_INET
+		to = &unix.SockaddrInet4{Addr: at.Addr().As4(), Port: int(at.Port())}
 	}
 	fd, err := unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 	if err != nil {

@@ -57,7 +57,9 @@ type Fleet struct {
 // Up builds the lab, starts the router, and writes each director's file. It starts no director: see Join. Down removes
 // everything.
 func Up(ctx context.Context, c Config) (*Fleet, error) {
-	c.Lab.Active, c.Lab.Directors, c.Lab.Layout = true, cmp.Or(c.Lab.Directors, 3), cmp.Or(c.Lab.Layout, lab.Router)
+	c.Lab.Active = true
+	c.Lab.Directors = cmp.Or(c.Lab.Directors, 3)
+	c.Lab.Layout = cmp.Or(c.Lab.Layout, lab.Router)
 	l, err := lab.Up(ctx, c.Lab)
 	if err != nil {
 		return nil, err
@@ -111,7 +113,8 @@ func (f *Fleet) Write(s Settings, directors ...string) error {
 // Text returns a keepalived.conf, which is the same for all directors.
 func (f *Fleet) Text(s Settings) string {
 	var neighbors, services, sync string
-	if s.Neighbor = cmp.Or(s.Neighbor, "bfd"); f.config.Password != "" {
+	s.Neighbor = cmp.Or(s.Neighbor, "bfd")
+	if f.config.Password != "" {
 		s.Neighbor = "password_file " + f.File("bgp.password") + "\n" + s.Neighbor
 	}
 	if s.Servers == nil {

@@ -51,7 +51,8 @@ protocol direct { ipv4; ipv6; interface "eth0"; }
 
 // birdConfig names the sessions like director1_v4. Each offers the clients' network, which a director must ignore.
 func (f *Fleet) birdConfig() string {
-	text, options := birdHead, "bfd on; graceful restart off;"
+	text := birdHead
+	options := "bfd on; graceful restart off;"
 	if f.config.GracefulRestart {
 		options = "graceful restart aware;"
 	}
@@ -69,7 +70,8 @@ func (f *Fleet) birdConfig() string {
 
 // StartBird runs bird2 on a node, and waits until it takes commands.
 func (f *Fleet) StartBird(ctx context.Context, node, config string) error {
-	file, socket := f.File(node+".bird"), f.File(node+".ctl")
+	file := f.File(node + ".bird")
+	socket := f.File(node + ".ctl")
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		return err
 	}

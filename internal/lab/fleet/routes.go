@@ -47,7 +47,8 @@ func (f *Fleet) discardUnrouted() (err error) {
 	}
 	for _, vip := range routed {
 		route := hostRoute(vip)
-		route.Type, route.Dst.Mask = unix.RTN_BLACKHOLE, net.CIDRMask(vip.BitLen()-1, vip.BitLen())
+		route.Type = unix.RTN_BLACKHOLE
+		route.Dst.Mask = net.CIDRMask(vip.BitLen()-1, vip.BitLen())
 		err = errors.Join(err, netlink.RouteAdd(route))
 	}
 	return err

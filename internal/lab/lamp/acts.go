@@ -48,7 +48,8 @@ func (p *play) savePage(ctx context.Context) error {
 		return err
 	}
 	for _, node := range lab.Servers[1:] {
-		address, want := p.Topology.Addr(node, lab.V4), "Sale, says "+node
+		address := p.Topology.Addr(node, lab.V4)
+		want := "Sale, says " + node
 		err := Await(ctx, func() error {
 			page, err := p.BrowserAt(address).Get(ctx, Shop+"/sale.php")
 			if err == nil && page.Body != want {

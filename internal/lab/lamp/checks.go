@@ -51,7 +51,8 @@ func compareOrders(confirmed, stored []string) error {
 	for _, token := range stored {
 		have[token] = true
 	}
-	lost, doubled := 0, len(stored)-len(have)
+	lost := 0
+	doubled := len(stored) - len(have)
 	for _, token := range confirmed {
 		if !have[token] {
 			lost++

@@ -27,7 +27,8 @@ systemctl enable --now drover-console`
 // consoleSteps returns the steps that let the agents take orders, and start a console on each director.
 func (s Site) consoleSteps() []Step {
 	const chapter = "Start the consoles"
-	servers, directors := s.Config.LAMP.ServerNodes(), s.Config.LAMP.DirectorNodes()
+	servers := s.Config.LAMP.ServerNodes()
+	directors := s.Config.LAMP.DirectorNodes()
 	return []Step{
 		{Chapter: chapter, Nodes: servers, Commands: allowOrders},
 		{Chapter: chapter, Nodes: directors, Commands: fmt.Sprintf(startConsole, s.Topology.Addr(directors[0], lab.V4), s.Topology.Addr(directors[1], lab.V4))},

@@ -56,7 +56,8 @@ func (c *crowd) visit(ctx context.Context) {
 	page, ok := c.note(ctx, "", func(ctx context.Context) (Page, error) { return c.browser.Get(ctx, Shop+"/") })
 	c.ordering.Add(1)
 	defer c.ordering.Add(-1)
-	if form := page.Form(); ok && !c.browsing.Load() {
+	form := page.Form()
+	if ok && !c.browsing.Load() {
 		c.note(ctx, form.Get("token"), func(ctx context.Context) (Page, error) { return c.browser.Post(ctx, Shop+"/orders", form) })
 	}
 }
@@ -68,7 +69,8 @@ func (c *crowd) note(ctx context.Context, order string, send func(context.Contex
 	page, err := send(ctx)
 	r := Request{At: began.Sub(c.began), Took: time.Since(began), Server: page.Server, Order: order}
 	if err != nil {
-		r.Error, r.Order = err.Error(), ""
+		r.Error = err.Error()
+		r.Order = ""
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -79,12 +79,15 @@ func (c Config) steps() []Step {
 
 // adapt returns the steps of a text of guide commands that the site of c needs.
 func (c Config) adapt(text string) []Step {
-	layout, content := "separate", newSite
+	layout := "separate"
+	content := newSite
 	if c.Repository != nil {
-		text, content = recovering.Replace(text), ""
+		text = recovering.Replace(text)
+		content = ""
 	}
 	if c.Combined {
-		text, layout = strings.NewReplacer("director1", "rs1", "director2", "rs2").Replace(text), "combined"
+		text = strings.NewReplacer("director1", "rs1", "director2", "rs2").Replace(text)
+		layout = "combined"
 	}
 	if c.Combined && c.Servers == 2 { // two machines have no majority without each other
 		text = automatic.ReplaceAllString(text, "")

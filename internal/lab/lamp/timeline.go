@@ -24,8 +24,10 @@ func Count(requests []Request) Tally {
 		t.Answers[r.Server]++
 		times = append(times, r.Took)
 	}
-	if slices.Sort(times); len(times) > 0 {
-		t.Median, t.Slowest = times[len(times)/2], times[len(times)-1]
+	slices.Sort(times)
+	if len(times) > 0 {
+		t.Median = times[len(times)/2]
+		t.Slowest = times[len(times)-1]
 	}
 	return t
 }

@@ -117,7 +117,8 @@ func (r Run) stopProcesses(names []string) error {
 func (r Run) started(process string, own map[inode]bool) bool {
 	environment, _ := os.ReadFile(filepath.Join(process, "environ"))
 	for variable := range bytes.SplitSeq(environment, []byte{0}) {
-		if _, value, _ := strings.Cut(string(variable), "="); value == r.folder || strings.HasPrefix(value, r.folder+"/") {
+		_, value, _ := strings.Cut(string(variable), "=")
+		if value == r.folder || strings.HasPrefix(value, r.folder+"/") {
 			return true
 		}
 	}

@@ -49,7 +49,8 @@ func makeLitter() error {
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}
-	inside, outside := exec.Command("ip", "netns", "exec", name, "sleep", "600"), exec.Command("sleep", "600")
+	inside := exec.Command("ip", "netns", "exec", name, "sleep", "600")
+	outside := exec.Command("sleep", "600")
 	inside.Env = []string{"PATH=" + os.Getenv("PATH")}
 	if err := errors.Join(inside.Start(), outside.Start()); err != nil {
 		return err

@@ -29,7 +29,10 @@ func TestFits(t *testing.T) {
 		{"Debian machines", "no-vip", func(c *lab.Config) { c.LAMP = &lab.LAMP{} }, false},
 		{"one director", "vrrp-blocked", func(c *lab.Config) { c.Family = lab.V4 }, false},
 		{"two instances in a sync group", "track-weight", func(c *lab.Config) { c.Directors = 2 }, false},
-		{"a pair", "track-weight", func(c *lab.Config) { c.Directors, c.Family = 2, lab.V4 }, true},
+		{"a pair", "track-weight", func(c *lab.Config) {
+			c.Directors = 2
+			c.Family = lab.V4
+		}, true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			c := lab.Config{Mode: lab.DR, Layout: lab.Router, Family: lab.Both, Server: lab.Builtin, Directors: 1, Services: true}

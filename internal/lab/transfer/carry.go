@@ -53,7 +53,9 @@ func (s *Set) download(t *transfer, started func()) error {
 		case <-t.finished:
 		}
 	}()
-	sum, length, buffer := sha256.New(), 0, make([]byte, 4096)
+	sum := sha256.New()
+	length := 0
+	buffer := make([]byte, 4096)
 	for {
 		if err := t.conn.SetDeadline(time.Now().Add(stallTimeout)); err != nil {
 			return err
@@ -92,7 +94,9 @@ func (s *Set) upload(t *transfer, started func()) error {
 	}
 	ticker := time.NewTicker(lab.SlowPause)
 	defer ticker.Stop()
-	length, before, since := 0, uint64(0), time.Now()
+	length := 0
+	before := uint64(0)
+	since := time.Now()
 	for ending := false; !ending; {
 		if err := t.conn.SetDeadline(time.Now().Add(stallTimeout)); err != nil {
 			return err
@@ -111,7 +115,8 @@ func (s *Set) upload(t *transfer, started func()) error {
 		case err != nil:
 			return err
 		case bytes > before: // not only a probe has been answered
-			before, since = bytes, time.Now()
+			before = bytes
+			since = time.Now()
 			s.moves(t, ago)
 			started()
 		case time.Since(since) > stallTimeout:
@@ -127,7 +132,8 @@ func (s *Set) upload(t *transfer, started func()) error {
 	}
 	defer response.Body.Close()
 	answer, err := io.ReadAll(response.Body)
-	if want := fmt.Sprintf("%x %d", sumOfPattern(length), length); err == nil && strings.TrimSpace(string(answer)) != want {
+	want := fmt.Sprintf("%x %d", sumOfPattern(length), length)
+	if err == nil && strings.TrimSpace(string(answer)) != want {
 		err = errors.New("other bytes than were sent")
 	}
 	return err

@@ -190,7 +190,8 @@ func (s *Set) Tally() Tally {
 	for _, t := range s.transfers {
 		tally.Longest = max(tally.Longest, time.Since(t.moved))
 	}
-	s.broken, s.longest = map[string]int{}, 0
+	s.broken = map[string]int{}
+	s.longest = 0
 	return tally
 }
 

@@ -32,7 +32,8 @@ func generatorProcess(m *site.Measurement, t Target) *Bottleneck {
 // of other programs don't slow the test down.
 func generatorMachine(m *site.Measurement) *Bottleneck {
 	for _, machine := range m.Machines {
-		if s := machine.Saturated; machine.Role == site.RoleGenerator && s != nil && s.Resource != "disk" && s.Resource != "memory" {
+		s := machine.Saturated
+		if machine.Role == site.RoleGenerator && s != nil && s.Resource != "disk" && s.Resource != "memory" {
 			return onGenerator(s.Resource, "its machine was saturated ("+s.Text+")", largerMachine)
 		}
 	}
@@ -43,7 +44,9 @@ func generatorMachine(m *site.Measurement) *Bottleneck {
 func generatorQueue(m *site.Measurement, t Target) *Bottleneck {
 	sent := *m.Result
 	unsent := m.Count(load.NotSent)
-	sent.Requests, sent.Failed, sent.Latency = m.Requests-unsent, m.Failed-unsent, m.Response
+	sent.Requests = m.Requests - unsent
+	sent.Failed = m.Failed - unsent
+	sent.Latency = m.Response
 	switch {
 	case t.Missed(&sent) != "":
 		return nil

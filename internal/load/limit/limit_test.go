@@ -45,15 +45,18 @@ func TestFind(t *testing.T) {
 				if rate > row.capacity || len(rates) == row.hiccup {
 					m = measured(rate, time.Second)
 				}
-				if m.Interrupted = len(rates) == row.interrupt; row.capacity < 0 {
-					m.Succeeded, m.Failed = 0, 100
+				m.Interrupted = len(rates) == row.interrupt
+				if row.capacity < 0 {
+					m.Succeeded = 0
+					m.Failed = 100
 				}
 				return m, nil
 			}})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := fmt.Sprintf("%v %d..%d", rates, s.Limit, s.BreaksAt); got != row.want || s.Interrupted != (row.interrupt > 0) {
+			got := fmt.Sprintf("%v %d..%d", rates, s.Limit, s.BreaksAt)
+			if got != row.want || s.Interrupted != (row.interrupt > 0) {
 				t.Errorf("%s: got %s (interrupted: %v), want %s", row.name, got, s.Interrupted, row.want)
 			}
 		})
@@ -69,7 +72,8 @@ func machines(text string) (all []site.Machine) {
 		name, resource, _ := strings.Cut(word, ":")
 		m := site.Machine{Name: name, Role: roles[name[0]], Usage: &status.Usage{}, BusyBefore: before}
 		if resource == "?" {
-			m.Usage, m.Missing = nil, "silent"
+			m.Usage = nil
+			m.Missing = "silent"
 		} else if resource != "" {
 			m.Saturated = &site.Shortage{Resource: resource}
 		}
@@ -82,7 +86,11 @@ func TestExplain(t *testing.T) {
 	quickAnswers := func(m *site.Measurement) { m.Response.P99 = time.Millisecond }
 	pinned := func(m *site.Measurement) { m.PinnedBy = "persistence" }
 	limited := func(n uint64) func(*site.Measurement) {
-		return func(m *site.Measurement) { m.Succeeded, m.Failed, m.Statuses = 70, 30, map[int]uint64{429: n} }
+		return func(m *site.Measurement) {
+			m.Succeeded = 70
+			m.Failed = 30
+			m.Statuses = map[int]uint64{429: n}
+		}
 	}
 	for _, row := range []struct {
 		name, machines string
@@ -112,11 +120,13 @@ func TestExplain(t *testing.T) {
 		}, "generator [] ports", "ip_local_port_range"},
 	} {
 		m := measured(100, time.Second)
-		if m.Machines = machines(row.machines); row.change != nil {
+		m.Machines = machines(row.machines)
+		if row.change != nil {
 			row.change(m)
 		}
 		b := Explain(m, target)
-		if diff := cmp.Diff(row.want, fmt.Sprintf("%s %v %s", b.Kind, b.Machines, b.Resource)); diff != "" || !strings.Contains(b.Advice, row.advice) {
+		diff := cmp.Diff(row.want, fmt.Sprintf("%s %v %s", b.Kind, b.Machines, b.Resource))
+		if diff != "" || !strings.Contains(b.Advice, row.advice) {
 			t.Errorf("%s: advice %q, and (-want +got):\n%s", row.name, b.Advice, diff)
 		}
 	}

@@ -78,7 +78,8 @@ func Find(ctx context.Context, p Plan) (*Search, error) {
 			return nil, err
 		}
 		step := Step{Measurement: m}
-		if s.Interrupted = m.Interrupted; s.Interrupted {
+		s.Interrupted = m.Interrupted
+		if s.Interrupted {
 			s.Steps = append(s.Steps, step)
 			break
 		}

@@ -29,10 +29,12 @@ func linearAxis(most float64) axis {
 
 // latencyAxis returns a logarithmic axis of nanoseconds that covers the positive values, with a tick for each power of ten.
 func latencyAxis(values ...float64) axis {
-	least, most := math.Inf(1), float64(time.Millisecond)
+	least := math.Inf(1)
+	most := float64(time.Millisecond)
 	for _, v := range values {
 		if v > 0 {
-			least, most = min(least, v), max(most, v)
+			least = min(least, v)
+			most = max(most, v)
 		}
 	}
 	a := axis{log: true, label: func(v float64) string { return load.LatencyText(time.Duration(v)) }}

@@ -36,13 +36,15 @@ func (r *Report) Curve() (lines []string) {
 	for _, s := range steps {
 		values = append(values, float64(s.Latency.P99))
 	}
-	x, y := linearAxis(float64(steps[len(steps)-1].Rate)), latencyAxis(values...)
+	x := linearAxis(float64(steps[len(steps)-1].Rate))
+	y := latencyAxis(values...)
 	decades := len(y.ticks) - 1
 	top := max(2, curveRows/decades) * decades // so that each tick has its own row
 	row := func(v float64) float64 { return y.at(v) * float64(top) }
 	column := func(v float64) int { return int(math.Round(x.at(v) * (curveColumns - 1))) }
 
-	grid, labels := make([][]byte, top+1), make([]string, top+1)
+	grid := make([][]byte, top+1)
+	labels := make([]string, top+1)
 	for i := range grid {
 		grid[i] = bytes.Repeat([]byte{' '}, curveColumns)
 	}
@@ -54,7 +56,10 @@ func (r *Report) Curve() (lines []string) {
 		put(c, row(values[0]), '-')
 	}
 	for i := 1; i < len(steps); i++ {
-		c0, c1, r0, r1 := column(float64(steps[i-1].Rate)), column(float64(steps[i].Rate)), row(values[i]), row(values[i+1])
+		c0 := column(float64(steps[i-1].Rate))
+		c1 := column(float64(steps[i].Rate))
+		r0 := row(values[i])
+		r1 := row(values[i+1])
 		dots := max(c1-c0, int(math.Abs(r1-r0)))
 		for n := 1; n < dots; n++ {
 			part := float64(n) / float64(dots)
@@ -73,7 +78,8 @@ func (r *Report) Curve() (lines []string) {
 	for i, cells := range slices.Backward(grid) {
 		lines = append(lines, strings.TrimRight(fmt.Sprintf("%*s |%s", labelColumns, labels[i], cells), " "))
 	}
-	ruler, numbers := bytes.Repeat([]byte{'-'}, curveColumns), ""
+	ruler := bytes.Repeat([]byte{'-'}, curveColumns)
+	numbers := ""
 	for _, tick := range x.ticks {
 		ruler[column(tick)] = '+'
 		numbers = fmt.Sprintf("%-*s%s", labelColumns+2+column(tick)-len(x.label(tick))/2, numbers, x.label(tick))

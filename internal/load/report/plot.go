@@ -60,7 +60,8 @@ func newPlot(title, xName string, xs []float64, y axis, all ...series) plot {
 		p.YTicks = append(p.YTicks, tick{down(v), y.label(v)})
 	}
 	for _, s := range all {
-		l, pen := line{Name: s.name, Class: s.class}, 'M'
+		l := line{Name: s.name, Class: s.class}
+		pen := 'M'
 		var path strings.Builder
 		for i, v := range s.values {
 			if math.IsNaN(v) {
@@ -68,7 +69,8 @@ func newPlot(title, xName string, xs []float64, y axis, all ...series) plot {
 				continue
 			}
 			fmt.Fprintf(&path, "%c%g %g", pen, across(xs[i]), down(v))
-			if pen = 'L'; len(xs) <= mostDots && s.class != "target" {
+			pen = 'L'
+			if len(xs) <= mostDots && s.class != "target" {
 				l.Dots = append(l.Dots, dot{across(xs[i]), down(v), fmt.Sprintf("%s at %s: %s", s.name, x.label(xs[i]), y.label(v))})
 			}
 		}
@@ -82,8 +84,11 @@ func newPlot(title, xName string, xs []float64, y axis, all ...series) plot {
 func (r *Report) plots() []plot {
 	var xs, p50, p99, good, failed []float64
 	add := func(x float64, median, tail time.Duration, succeeded, lost float64) {
-		xs, good, failed = append(xs, x), append(good, succeeded), append(failed, lost)
-		p50, p99 = append(p50, orGap(median)), append(p99, orGap(tail))
+		xs = append(xs, x)
+		good = append(good, succeeded)
+		failed = append(failed, lost)
+		p50 = append(p50, orGap(median))
+		p99 = append(p99, orGap(tail))
 	}
 	xName := "second in which the requests were due"
 	steps := r.timedSteps()
@@ -134,9 +139,11 @@ func cpuSeries(steps []limit.Step) (all []series) {
 			name := fmt.Sprintf("%s (%s)", m.Name, m.Role)
 			n := slices.IndexFunc(all, func(s series) bool { return s.name == name })
 			if n < 0 {
-				n, all = len(all), append(all, series{name: name, values: slices.Repeat([]float64{math.NaN()}, len(steps))})
+				n = len(all)
+				all = append(all, series{name: name, values: slices.Repeat([]float64{math.NaN()}, len(steps))})
 			}
-			all[n].values[i], peak[name] = 100*m.Usage.Busy(), max(peak[name], m.Usage.Busy())
+			all[n].values[i] = 100 * m.Usage.Busy()
+			peak[name] = max(peak[name], m.Usage.Busy())
 		}
 	}
 	slices.SortStableFunc(all, func(a, b series) int { return cmp.Compare(peak[b.name], peak[a.name]) })

@@ -48,18 +48,23 @@ func OfTest(request Request, m *site.Measurement) *Report {
 	r := &Report{Request: request, Measurement: m, evidence: m}
 	switch missed := request.Target.Missed(m.Result); {
 	case m.Interrupted:
-		r.Outcome, r.Verdict = Interrupted, fmt.Sprintf("Interrupted after %s, with %s unfinished.", seconds(m.Duration), plural(m.Unfinished, "request"))
+		r.Outcome = Interrupted
+		r.Verdict = fmt.Sprintf("Interrupted after %s, with %s unfinished.", seconds(m.Duration), plural(m.Unfinished, "request"))
 	case missed != "":
-		r.Outcome, r.Verdict = Failed, "Failed: "+missed+"."
+		r.Outcome = Failed
+		r.Verdict = "Failed: " + missed + "."
 		if b := limit.Explain(m, request.Target); !isDown(m) && b.Known() {
 			r.Bottleneck = b
 		}
 	case m.Failed > 0:
-		r.Outcome, r.Verdict = Passed, fmt.Sprintf("Passed: %s failed, which is within --max-errors.", plural(m.Failed, "request"))
+		r.Outcome = Passed
+		r.Verdict = fmt.Sprintf("Passed: %s failed, which is within --max-errors.", plural(m.Failed, "request"))
 	case m.Resent > 0:
-		r.Outcome, r.Verdict = Passed, "Passed, but some requests succeeded only when they were sent again."
+		r.Outcome = Passed
+		r.Verdict = "Passed, but some requests succeeded only when they were sent again."
 	default:
-		r.Outcome, r.Verdict = Passed, "Passed: every request succeeded."
+		r.Outcome = Passed
+		r.Verdict = "Passed: every request succeeded."
 	}
 	return r
 }
@@ -69,20 +74,26 @@ func OfSearch(request Request, s *limit.Search) *Report {
 	best := s.Best()
 	r := &Report{Request: request, Measurement: best.Measurement, Search: s, evidence: best.Measurement}
 	if b, step := s.Explain(request.Target); b != nil && (s.Limit > 0 || !isDown(step.Measurement)) {
-		r.Bottleneck, r.evidence = b, step.Measurement
+		r.Bottleneck = b
+		r.evidence = step.Measurement
 	}
 	atLeast := fmt.Sprintf("The site holds at least %s a second", plural(uint64(s.Limit), "request"))
 	switch {
 	case s.Interrupted && s.Limit == 0:
-		r.Outcome, r.Verdict = Interrupted, "Interrupted before any rate held."
+		r.Outcome = Interrupted
+		r.Verdict = "Interrupted before any rate held."
 	case s.Interrupted:
-		r.Outcome, r.Verdict = Interrupted, "Interrupted. "+atLeast+"."
+		r.Outcome = Interrupted
+		r.Verdict = "Interrupted. " + atLeast + "."
 	case s.Limit == 0:
-		r.Outcome, r.Verdict = Failed, fmt.Sprintf("No rate held. At %s a second, %s.", count(uint64(best.Rate)), best.Missed)
+		r.Outcome = Failed
+		r.Verdict = fmt.Sprintf("No rate held. At %s a second, %s.", count(uint64(best.Rate)), best.Missed)
 	case s.BreaksAt == 0:
-		r.Outcome, r.Verdict = AtLeast, atLeast+". To try more, raise --max-rate."
+		r.Outcome = AtLeast
+		r.Verdict = atLeast + ". To try more, raise --max-rate."
 	case r.Bottleneck.Kind == limit.OnGenerator || r.Bottleneck.OneClient:
-		r.Outcome, r.Verdict = AtLeast, atLeast+"."
+		r.Outcome = AtLeast
+		r.Verdict = atLeast + "."
 	default:
 		r.Outcome = Passed
 		r.Verdict = fmt.Sprintf("The limit is %s a second. At %s, %s.", plural(uint64(s.Limit), "request"), count(uint64(s.BreaksAt)), s.Broken()[0].Missed)

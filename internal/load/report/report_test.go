@@ -35,15 +35,22 @@ func TestOutcomeOfSearch(t *testing.T) {
 		change func(*limit.Search)
 		want   Outcome
 	}{
-		"found":       {func(*limit.Search) {}, Passed},
-		"generator":   {func(s *limit.Search) { s.Steps[1].GeneratorCPU = 1 }, AtLeast},
-		"one server":  {func(s *limit.Search) { s.Steps[1].PinnedBy = "persistence" }, AtLeast},
-		"never broke": {func(s *limit.Search) { s.BreaksAt, s.Steps = 0, s.Steps[2:] }, AtLeast},
-		"never held":  {func(s *limit.Search) { s.Limit, s.Steps = 0, s.Steps[1:2] }, Failed},
+		"found":      {func(*limit.Search) {}, Passed},
+		"generator":  {func(s *limit.Search) { s.Steps[1].GeneratorCPU = 1 }, AtLeast},
+		"one server": {func(s *limit.Search) { s.Steps[1].PinnedBy = "persistence" }, AtLeast},
+		"never broke": {func(s *limit.Search) {
+			s.BreaksAt = 0
+			s.Steps = s.Steps[2:]
+		}, AtLeast},
+		"never held": {func(s *limit.Search) {
+			s.Limit = 0
+			s.Steps = s.Steps[1:2]
+		}, Failed},
 		"interrupted": {func(s *limit.Search) { s.Interrupted = true }, Interrupted},
 	} {
 		s := search()
-		if row.change(s); OfSearch(request, s).Outcome != row.want {
+		row.change(s)
+		if OfSearch(request, s).Outcome != row.want {
 			t.Errorf("%s: got %s, want %s", name, OfSearch(request, s).Outcome, row.want)
 		}
 	}
@@ -51,7 +58,9 @@ func TestOutcomeOfSearch(t *testing.T) {
 
 func TestSiteThatIsDownHasNoBottleneck(t *testing.T) {
 	m := step(50, time.Second).Measurement
-	m.Succeeded, m.Failed, m.GeneratorCPU = 0, 10, 1
+	m.Succeeded = 0
+	m.Failed = 10
+	m.GeneratorCPU = 1
 	if r := OfTest(request, m); r.Outcome != Failed || r.Bottleneck != nil {
 		t.Errorf("got %s with %+v", r.Outcome, r.Bottleneck)
 	}

@@ -106,7 +106,8 @@ func machinesOf(s *status.Snapshot, service string) (machines []Machine) {
 		m := &s.Machines[i]
 		machine := Machine{Name: m.Name, Role: roleOf(m, s, service), Missing: "its agent does not answer"}
 		if m.State == status.Answers {
-			machine.Usage, machine.Missing = m.Usage, "its agent reports no load"
+			machine.Usage = m.Usage
+			machine.Missing = "its agent reports no load"
 		}
 		machines = append(machines, machine)
 	}

@@ -18,9 +18,11 @@ func (all *means) add(machines ...Machine) {
 	for _, m := range machines {
 		i := slices.IndexFunc(*all, func(known mean) bool { return known.is(m) })
 		if i < 0 {
-			i, *all = len(*all), append(*all, mean{Machine: Machine{Name: m.Name, Role: m.Role}})
+			i = len(*all)
+			*all = append(*all, mean{Machine: Machine{Name: m.Name, Role: m.Role}})
 		}
-		if known := &(*all)[i]; m.Usage == nil {
+		known := &(*all)[i]
+		if m.Usage == nil {
 			known.Missing = m.Missing
 		} else {
 			known.reports++
@@ -59,13 +61,19 @@ func blend(old, next *status.Usage, weight float64) *status.Usage {
 	mix := func(a, b float64) float64 { return a + (b-a)*weight }
 	mixCounts := func(a, b uint64) uint64 { return uint64(mix(float64(a), float64(b))) }
 	u := *next
-	u.CPU, u.Steal, u.SoftIRQ, u.Link = mix(old.CPU, u.CPU), mix(old.Steal, u.Steal), mix(old.SoftIRQ, u.SoftIRQ), mix(old.Link, u.Link)
-	u.MemoryUsed, u.Received, u.Sent = mixCounts(old.MemoryUsed, u.MemoryUsed), mixCounts(old.Received, u.Received), mixCounts(old.Sent, u.Sent)
+	u.CPU = mix(old.CPU, u.CPU)
+	u.Steal = mix(old.Steal, u.Steal)
+	u.SoftIRQ = mix(old.SoftIRQ, u.SoftIRQ)
+	u.Link = mix(old.Link, u.Link)
+	u.MemoryUsed = mixCounts(old.MemoryUsed, u.MemoryUsed)
+	u.Received = mixCounts(old.Received, u.Received)
+	u.Sent = mixCounts(old.Sent, u.Sent)
 	was, is := old.Pressure, u.Pressure
 	u.Pressure = status.Pressure{CPU: mix(was.CPU, is.CPU), Memory: mix(was.Memory, is.Memory), IO: mix(was.IO, is.IO)}
 	if old.Limit != nil && u.Limit != nil {
 		limit := *u.Limit
-		limit.Used, limit.Throttled = mix(old.Limit.Used, limit.Used), mix(old.Limit.Throttled, limit.Throttled)
+		limit.Used = mix(old.Limit.Used, limit.Used)
+		limit.Throttled = mix(old.Limit.Throttled, limit.Throttled)
 		u.Limit = &limit
 	}
 	return &u

@@ -44,7 +44,8 @@ func (w *watch) readCounters(ctx context.Context) {
 	if err == nil && len(services) != 1 {
 		err = errors.New("the service is gone")
 	}
-	if w.errCounters = err; err == nil {
+	w.errCounters = err
+	if err == nil {
 		w.counter.read(services[0])
 		w.pinned = pinnedBy(services[0])
 	}
@@ -71,7 +72,8 @@ func (w *watch) addShares(m *Measurement, o load.Options) {
 	note := w.noShares
 	switch {
 	case o.ServerHeader != "":
-		m.SharesFrom, note = FromHeader, ""
+		m.SharesFrom = FromHeader
+		note = ""
 	case w.errCounters != nil:
 		note = fmt.Sprintf("The shares are unknown, because the director did not answer: %v.", w.errCounters)
 	case w.counter.last != nil:
@@ -83,7 +85,8 @@ func (w *watch) addShares(m *Measurement, o load.Options) {
 	if note != "" {
 		m.Notes = append(m.Notes, note)
 	}
-	if m.PinnedBy = w.pinned; m.PinnedBy != "" {
+	m.PinnedBy = w.pinned
+	if m.PinnedBy != "" {
 		m.Notes = append(m.Notes, "This test measures one server, not the site: "+m.PinnedBy+" keeps a client on one server.")
 	}
 }

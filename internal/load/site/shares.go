@@ -51,10 +51,12 @@ type counter struct {
 func (c *counter) read(service rules.Service) {
 	first := c.last == nil
 	if first {
-		c.last, c.gained = map[string]uint64{}, map[string]uint64{}
+		c.last = map[string]uint64{}
+		c.gained = map[string]uint64{}
 	}
 	for _, s := range service.Servers {
-		now, before := s.Total.Connections, c.last[s.Server]
+		now := s.Total.Connections
+		before := c.last[s.Server]
 		switch {
 		case first:
 			before = now

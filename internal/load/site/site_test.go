@@ -37,7 +37,8 @@ func TestCounterSurvivesChanges(t *testing.T) {
 	want := []load.Share{{Server: "a", Count: 50, Share: 0.5}, {Server: "b", Count: 20, Share: 0.2}, {Server: "c", Count: 30, Share: 0.3}}
 	for opened, wantNote := range map[uint64]string{100: "", 50: "other clients", 200: "only 100"} {
 		got, note := c.shares(opened, nil)
-		if diff := cmp.Diff(want, got); diff != "" || !strings.Contains(note, wantNote) || (note == "") != (wantNote == "") {
+		diff := cmp.Diff(want, got)
+		if diff != "" || !strings.Contains(note, wantNote) || (note == "") != (wantNote == "") {
 			t.Errorf("%d opened: note %q, and (-want +got):\n%s", opened, note, diff)
 		}
 	}
@@ -57,7 +58,8 @@ func TestPinnedBy(t *testing.T) {
 		{rules.ServiceSpec{Scheduler: "dh"}, 1, ""}, // no other client would reach the second server either
 	} {
 		s := rules.Service{ServiceSpec: row.spec, Servers: make([]rules.Server, 2)}
-		s.Servers[0].Weight, s.Servers[1].Weight = 1, row.second
+		s.Servers[0].Weight = 1
+		s.Servers[1].Weight = row.second
 		if got := pinnedBy(s); got != row.want {
 			t.Errorf("%+v, weights 1 and %d: got %q, want %q", row.spec, row.second, got, row.want)
 		}
@@ -97,7 +99,8 @@ func (d lateDirector) Status(context.Context) (*status.Snapshot, error) {
 	if since := time.Since(d.start); since > 1500*time.Millisecond && since < 5500*time.Millisecond {
 		usage.CPU = 1
 	}
-	web, db := netip.MustParseAddrPort("192.0.2.11:80"), netip.MustParseAddrPort("192.0.2.21:3306")
+	web := netip.MustParseAddrPort("192.0.2.11:80")
+	db := netip.MustParseAddrPort("192.0.2.21:3306")
 	return &status.Snapshot{
 		Router: "lvs1", Usage: &status.Usage{CPU: 0.25},
 		VirtualServers: []status.VirtualStatus{

@@ -44,7 +44,8 @@ func (rs *Ruleset) Access(h Host) ([]lvs.AccessRule, Report, error) {
 		return nil, Report{}, err
 	}
 	guarded := rs.denies(im.rules)
-	made, count := map[lvs.ServiceKey][]lvs.AccessRule{}, 0
+	made := map[lvs.ServiceKey][]lvs.AccessRule{}
+	count := 0
 	present := indexPresent(h.Present)
 	for _, s := range h.Services {
 		if s.Mark != 0 {
@@ -54,11 +55,13 @@ func (rs *Ruleset) Access(h Host) ([]lvs.AccessRule, Report, error) {
 			continue
 		}
 		if rules, ok := im.rulesFor(s); ok {
-			if rules, ok = present.respect(im, s, rules); ok {
+			rules, ok = present.respect(im, s, rules)
+			if ok {
 				made[s] = rules
 			}
 		}
-		if count += len(made[s]); count > maxImported {
+		count += len(made[s])
+		if count > maxImported {
 			return nil, Report{}, errTooManyMade
 		}
 	}
@@ -119,7 +122,8 @@ func (im *importer) rulesFor(s lvs.ServiceKey) (rules []lvs.AccessRule, ok bool)
 			im.blame(w, node)
 			return nil, false
 		default:
-			v.denied, v.deniedBy = w.denied, w.deniedBy
+			v.denied = w.denied
+			v.deniedBy = w.deniedBy
 			verdicts = append(verdicts, v)
 		}
 	}

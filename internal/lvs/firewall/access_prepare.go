@@ -32,7 +32,8 @@ func (im *importer) prepare() error {
 		for _, o := range im.base[:i] {
 			tie := o.hook == c.hook && o.order() == c.order() && (o.family == c.family || o.family == 0 || c.family == 0)
 			if tie && (u.sets && (uses[o].sets || uses[o].tests) || u.tests && uses[o].sets) {
-				im.tied[c], im.tied[o] = true, true
+				im.tied[c] = true
+				im.tied[o] = true
 			}
 		}
 	}
@@ -49,7 +50,8 @@ func (im *importer) groupInterfaces() {
 		}
 	})
 	im.groups = []interfaceGroup{{}}
-	index, used := map[string]int{}, map[string]bool{"*": true}
+	index := map[string]int{}
+	used := map[string]bool{"*": true}
 	for _, name := range slices.Sorted(slices.Values(im.Interfaces)) {
 		var matches []string
 		if patterns[name] {

@@ -24,7 +24,8 @@ func accessRules(s lvs.ServiceKey, tree *sourceTree, verdicts []groupVerdict) (r
 		if r.Port == 0 {
 			r.Protocol = lvs.ProtocolNone
 		}
-		if r.Deny = v.denied.has(node); r.Deny {
+		r.Deny = v.denied.has(node)
+		if r.Deny {
 			r.Reason = v.deniedBy[node].Name()
 		}
 		rules = append(rules, r)
@@ -56,7 +57,8 @@ func accessRules(s lvs.ServiceKey, tree *sourceTree, verdicts []groupVerdict) (r
 // mergeAllPorts checks the services for all ports. The rules of such a service cover its whole VIP, in every protocol, so
 // they are kept only if all services of that VIP need the same rules. The other services' rules are then redundant.
 func (im *importer) mergeAllPorts(made map[lvs.ServiceKey][]lvs.AccessRule) {
-	byVIP, marked := map[netip.Addr][]lvs.ServiceKey{}, map[lvs.Family]bool{}
+	byVIP := map[netip.Addr][]lvs.ServiceKey{}
+	marked := map[lvs.Family]bool{}
 	for _, s := range im.Services {
 		byVIP[s.Addr.Addr()] = append(byVIP[s.Addr.Addr()], s)
 		marked[s.Family] = marked[s.Family] || s.Mark != 0

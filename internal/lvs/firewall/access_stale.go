@@ -15,7 +15,8 @@ func destinationOf(r lvs.AccessRule) lvs.AccessRule {
 // reportStale warns about the present rules that stay in force and contradict the firewall: those that an earlier import
 // made to deny, and those that allow.
 func (im *importer) reportStale(made map[lvs.ServiceKey][]lvs.AccessRule, all []lvs.AccessRule) {
-	imported, bySource := map[lvs.AccessRule]bool{}, map[netip.Prefix][]lvs.AccessRule{}
+	imported := map[lvs.AccessRule]bool{}
+	bySource := map[netip.Prefix][]lvs.AccessRule{}
 	for s := range made {
 		imported[lvs.AccessRule{VIP: s.Addr.Addr(), Protocol: s.Protocol, Port: s.Addr.Port()}] = true
 		if s.Addr.Port() == 0 {

@@ -23,7 +23,8 @@ type arpRule struct {
 func (rules ARPRules) Hide(addr netip.Addr, device string) (answers, requests bool) {
 	for _, r := range rules {
 		if r.addresses.Contains(addr) && (r.device == "" || r.device == device) {
-			answers, requests = true, requests || r.outgoing
+			answers = true
+			requests = requests || r.outgoing
 		}
 	}
 	return answers, requests
@@ -69,7 +70,9 @@ var (
 // parseARP parses the output of "nft list ruleset arp" or arptables-save. It reads the base chains, each up to the first
 // other rule that may let a packet pass.
 func parseARP(text string) (rules ARPRules) {
-	hook, dormant, passed := "", false, map[string]bool{}
+	hook := ""
+	dormant := false
+	passed := map[string]bool{}
 	for line := range strings.Lines(text) {
 		switch words := strings.Fields(line); {
 		case len(words) < 2:
@@ -78,13 +81,15 @@ func parseARP(text string) (rules ARPRules) {
 			dormant = strings.Contains(words[1], "dormant")
 			continue
 		case words[0] == "chain":
-			hook, passed = "", map[string]bool{}
+			hook = ""
+			passed = map[string]bool{}
 			continue
 		case words[0] == "type" && len(words) > 3:
 			hook = words[3]
 			continue
 		case words[0] == "-A":
-			hook, line = strings.ToLower(words[1]), strings.Join(words[2:], " ")
+			hook = strings.ToLower(words[1])
+			line = strings.Join(words[2:], " ")
 		case strings.HasPrefix(words[0], ":"):
 			continue
 		}
@@ -92,7 +97,8 @@ func parseARP(text string) (rules ARPRules) {
 			continue
 		}
 		found := parseARPRule(line, hook == "output")
-		rules, passed[hook] = append(rules, found...), found == nil && arpAccept.MatchString(line)
+		rules = append(rules, found...)
+		passed[hook] = found == nil && arpAccept.MatchString(line)
 	}
 	return rules
 }
@@ -108,12 +114,15 @@ func parseARPRule(line string, outgoing bool) (rules ARPRules) {
 		return match[1]
 	}
 	line = arpNoise.ReplaceAllString(line, "")
-	device, address := take(arpDevice), arpSender
+	device := take(arpDevice)
+	address := arpSender
 	if !outgoing {
-		address, line = arpTarget, arpRequest.ReplaceAllString(line, "")
+		address = arpTarget
+		line = arpRequest.ReplaceAllString(line, "")
 	}
 	list := take(address)
-	if action := strings.Join(strings.Fields(line), " "); !arpDrop.MatchString(action) && (!outgoing || !arpRewrite.MatchString(action)) {
+	action := strings.Join(strings.Fields(line), " ")
+	if !arpDrop.MatchString(action) && (!outgoing || !arpRewrite.MatchString(action)) {
 		return nil
 	}
 	for word := range strings.FieldsFuncSeq(list, func(r rune) bool { return strings.ContainsRune("{}, ", r) }) {

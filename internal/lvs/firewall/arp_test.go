@@ -31,7 +31,8 @@ func TestARPRules(t *testing.T) {
 		{chain("input", "arp operation reply arp daddr ip 192.0.2.100 drop"), false, false},
 		{"table arp t {\nflags dormant\nchain c {\ntype filter hook input priority 0;\narp daddr ip 192.0.2.100 drop\n}\n}\n", false, false},
 	} {
-		if answers, requests := parseARP(row.text).Hide(netip.MustParseAddr("192.0.2.100"), "eth0"); answers != row.answers || requests != row.requests {
+		answers, requests := parseARP(row.text).Hide(netip.MustParseAddr("192.0.2.100"), "eth0")
+		if answers != row.answers || requests != row.requests {
 			t.Errorf("%shides answers %v and requests %v, want %v and %v", row.text, answers, requests, row.answers, row.requests)
 		}
 	}

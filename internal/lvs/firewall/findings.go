@@ -33,8 +33,10 @@ func (f *Findings) add(at Place, reason string) {
 		f.seen = map[Finding]bool{}
 	}
 	f.seen[found] = true
-	if f.Count++; f.Count <= maxFindings {
-		at.Where, at.Text = clip(at.Where), clip(at.Text)
+	f.Count++
+	if f.Count <= maxFindings {
+		at.Where = clip(at.Where)
+		at.Text = clip(at.Text)
 		f.List = append(f.List, Finding{at, clip(reason)})
 	}
 }

@@ -97,7 +97,8 @@ func (p Place) Name() string {
 func (c *chain) policy() *rule {
 	r := &rule{Place: Place{c.where, c.count + 1, "policy accept"}, verdict: accept}
 	if c.drops {
-		r.Text, r.verdict = "policy drop", deny
+		r.Text = "policy drop"
+		r.verdict = deny
 	}
 	return r
 }

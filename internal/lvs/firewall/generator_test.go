@@ -54,9 +54,13 @@ const (
 
 // nftMatches returns matches for the header "ip" or "ip6".
 func nftMatches(header string) []string {
-	sources, vip, sets := sources4, "192.0.2.1‹0;1›", "‹@bad;@bad;{ 203.0.113.20-203.0.113.66, 198.51.100.7 }›"
+	sources := sources4
+	vip := "192.0.2.1‹0;1›"
+	sets := "‹@bad;@bad;{ 203.0.113.20-203.0.113.66, 198.51.100.7 }›"
 	if header == "ip6" {
-		sources, vip, sets = sources6, "2001:db8::1‹0;1›", "@bad6"
+		sources = sources6
+		vip = "2001:db8::1‹0;1›"
+		sets = "@bad6"
 	}
 	not := "‹;;!= ›"
 	return []string{
@@ -128,9 +132,15 @@ func (g generator) nftRules(family string, chains int) (rules string) {
 
 // iptables returns a file for iptables-restore or ip6tables-restore.
 func (g generator) iptables(six bool) string {
-	sources, vip, span, hops := sources4, "192.0.2.1‹0;1›", "203.0.113.20-203.0.113.66", "-m ttl --ttl-lt 50"
+	sources := sources4
+	vip := "192.0.2.1‹0;1›"
+	span := "203.0.113.20-203.0.113.66"
+	hops := "-m ttl --ttl-lt 50"
 	if six {
-		sources, vip, span, hops = sources6, "2001:db8::1‹0;1›", "2001:db8:1::2-2001:db8:1:1::5", "-m hl --hl-lt 50"
+		sources = sources6
+		vip = "2001:db8::1‹0;1›"
+		span = "2001:db8:1::2-2001:db8:1:1::5"
+		hops = "-m hl --hl-lt 50"
 	}
 	not := "‹;;! ›"
 	readable := []string{

@@ -48,7 +48,8 @@ func (d iptablesDump) parse(sets ipsets, left *budget) (*iptablesChains, error) 
 	table := ""
 	for n, line := range input.Lines(d.text) {
 		var err error
-		switch line = strings.TrimSpace(line); {
+		line = strings.TrimSpace(line)
+		switch {
 		case len(line) > maxLine:
 			err = fmt.Errorf("longer than %d bytes, which is the limit", maxLine)
 		case strings.HasPrefix(line, "# Table `"):
@@ -84,7 +85,8 @@ func (p *iptablesChains) addChain(table, line string) error {
 		where: p.program + " " + name, family: p.family,
 		hook: at.hook, priority: at.priority, nat: table == "nat", drops: words[1] == "DROP",
 	}
-	p.all, p.byName[name] = append(p.all, c), c
+	p.all = append(p.all, c)
+	p.byName[name] = c
 	return nil
 }
 
@@ -127,7 +129,8 @@ func splitWords(line string) (words []word, err error) {
 		if line[0] != '"' {
 			text, rest, _ := strings.Cut(line, " ")
 			isComment := len(words) > 0 && words[len(words)-1].is("--comment")
-			words, line = append(words, word{text, isComment}), rest
+			words = append(words, word{text, isComment})
+			line = rest
 			continue
 		}
 		end := 1
@@ -139,7 +142,8 @@ func splitWords(line string) (words []word, err error) {
 		if end >= len(line) {
 			return nil, errors.New("a quotation mark is missing")
 		}
-		words, line = append(words, word{unescape.Replace(line[1:end]), true}), line[end+1:]
+		words = append(words, word{unescape.Replace(line[1:end]), true})
+		line = line[end+1:]
 	}
 	return words, nil
 }
@@ -178,7 +182,8 @@ func parseOptions(words []word) (options []option) {
 		case w.is("!"):
 			not = true
 		case len(options) == 0 || !w.literal && strings.HasPrefix(w.text, "-"):
-			options, not = append(options, option{not: not, name: w.text}), false
+			options = append(options, option{not: not, name: w.text})
+			not = false
 		default:
 			last := &options[len(options)-1]
 			last.args = append(last.args, w.text)

@@ -58,11 +58,14 @@ func moduleConditions(module string, options []option, sets ipsets) (all []condi
 // optionCondition returns the condition of one option, without its negation.
 func optionCondition(o option, module string) condition {
 	arg := o.arg(0)
-	c, ok := condition{}, false
+	c := condition{}
+	ok := false
 	switch o.name {
 	case "-p":
 		n, known := protocol.number(arg)
-		if c, ok = equals(protocol, n), known; arg == "all" || arg == "0" {
+		c = equals(protocol, n)
+		ok = known
+		if arg == "all" || arg == "0" {
 			c = always(true)
 		}
 	case "-s", "--src-range":
@@ -78,10 +81,12 @@ func optionCondition(o option, module string) condition {
 		}
 		c = condition{field: inInterface, values: &values{names: []string{arg}}}
 	case "-o": // an incoming packet has no such interface
-		c, ok = always(arg == "+"), true
+		c = always(arg == "+")
+		ok = true
 		c.out = &values{names: []string{strings.Replace(arg, "+", "*", 1)}}
 	case "-f":
-		c, ok = hasAny(fragment, 0x1fff), true
+		c = hasAny(fragment, 0x1fff)
+		ok = true
 	case "--dport", "--dports":
 		c, ok = portCondition(port, arg)
 	case "--sport", "--sports":
@@ -91,21 +96,27 @@ func optionCondition(o option, module string) condition {
 		c, ok = portCondition(port, arg)
 		c = condition{field: anyOf, values: &values{alternatives: [][]condition{{from}, {c}}}}
 	case "--syn":
-		c, ok = masked(tcpFlags, 0x17, 0x02), true
+		c = masked(tcpFlags, 0x17, 0x02)
+		ok = true
 	case "--tcp-flags":
 		mask, okMask := namedBits(tcpFlags, arg)
 		set, okSet := namedBits(tcpFlags, o.arg(1))
-		c, ok = masked(tcpFlags, mask, set), okMask && okSet
+		c = masked(tcpFlags, mask, set)
+		ok = okMask && okSet
 	case "--ctstate", "--state":
 		states, known := namedBits(ctState, arg)
-		c, ok = hasAny(ctState, states), known
+		c = hasAny(ctState, states)
+		ok = known
 	case "--mark":
 		value, mask, known := valueAndMask(arg)
-		c, ok = masked(mark, mask, value), known
+		c = masked(mark, mask, value)
+		ok = known
 	case "--pkt-type":
-		c, ok = always(arg == "unicast"), true
+		c = always(arg == "unicast")
+		ok = true
 	case "--dst-type": // a VIP is an address of the director
-		c, ok = always(slices.Contains(strings.Split(arg, ","), "LOCAL")), true
+		c = always(slices.Contains(strings.Split(arg, ","), "LOCAL"))
+		ok = true
 	}
 	switch {
 	case ok:

@@ -11,10 +11,12 @@ var harmlessTargets = []string{
 // setTarget parses "-j TARGET OPTION..." or "-g CHAIN". The function find returns a chain of the same table, or nil.
 func (r *rule) setTarget(words []word, find func(name string) *chain) {
 	if len(words) < 2 {
-		r.verdict, r.problem = leave, "it ends too early"
+		r.verdict = leave
+		r.problem = "it ends too early"
 		return
 	}
-	name, first := words[1].text, option{}
+	name := words[1].text
+	first := option{}
 	if options := parseOptions(words[2:]); len(options) > 0 {
 		first = options[0]
 	}
@@ -36,13 +38,16 @@ func (r *rule) setTarget(words []word, find func(name string) *chain) {
 	case "NOTRACK", "CT":
 		r.notrack = name == "NOTRACK" || first.name == "--notrack"
 	default:
-		switch r.to = find(name); {
+		r.to = find(name)
+		switch {
 		case r.to != nil && words[0].is("-g"):
 			r.verdict = goTo
 		case r.to != nil:
 			r.verdict = jump
 		case !slices.Contains(harmlessTargets, name):
-			r.verdict, r.problem, r.target = leave, "it hands the packet to "+name, name
+			r.verdict = leave
+			r.problem = "it hands the packet to " + name
+			r.target = name
 		}
 	}
 }

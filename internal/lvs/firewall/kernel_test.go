@@ -81,7 +81,8 @@ func inNamespace(t *testing.T, f func(*kernel)) {
 		}
 	}
 	// The kernel adds the local route of an IPv6 address in the background.
-	from, to := netip.MustParseAddrPort("[2001:db8:1::1]:0"), netip.MustParseAddrPort("[2001:db8::10]:9")
+	from := netip.MustParseAddrPort("[2001:db8:1::1]:0")
+	to := netip.MustParseAddrPort("[2001:db8::10]:9")
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(time.Millisecond) {
 		if _, arrived := k.probe(lvs.MarkedPacket{Protocol: lvs.UDP, From: from, To: to, Interface: "in0"}); arrived {
 			break
@@ -116,17 +117,22 @@ func (k *kernel) probe(p lvs.MarkedPacket) (mark uint32, arrived bool) {
 		gopacket.NetworkLayer
 		gopacket.SerializableLayer
 	}
-	family, hops := unix.AF_INET, uint8(10+k.sent%3*50)
-	src, dst, protocol := p.From.Addr().AsSlice(), p.To.Addr().AsSlice(), layers.IPProtocol(p.Protocol)
+	family := unix.AF_INET
+	hops := uint8(10 + k.sent%3*50)
+	src := p.From.Addr().AsSlice()
+	dst := p.To.Addr().AsSlice()
+	protocol := layers.IPProtocol(p.Protocol)
 	network = &layers.IPv4{Version: 4, TTL: hops, Protocol: protocol, SrcIP: src, DstIP: dst}
 	if p.To.Addr().Is6() {
-		family, network = unix.AF_INET6, &layers.IPv6{Version: 6, HopLimit: hops, NextHeader: protocol, SrcIP: src, DstIP: dst}
+		family = unix.AF_INET6
+		network = &layers.IPv6{Version: 6, HopLimit: hops, NextHeader: protocol, SrcIP: src, DstIP: dst}
 	}
 	var transport interface {
 		gopacket.SerializableLayer
 		SetNetworkLayerForChecksum(gopacket.NetworkLayer) error
 	} = &layers.UDP{SrcPort: layers.UDPPort(from), DstPort: layers.UDPPort(p.To.Port())}
-	if ecn := k.sent%5 == 0; p.Protocol == lvs.TCP {
+	ecn := k.sent%5 == 0
+	if p.Protocol == lvs.TCP {
 		transport = &layers.TCP{SrcPort: layers.TCPPort(from), DstPort: layers.TCPPort(p.To.Port()), SYN: true, ECE: ecn, CWR: ecn, Window: 1000}
 	}
 	must.NoError(k.t, transport.SetNetworkLayerForChecksum(network))

@@ -113,7 +113,8 @@ func TestSlowLimits(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			var err error
 			mb := allocated(func() { err = c.try() })
-			if t.Logf("%d MB", mb); err == nil || !strings.Contains(err.Error(), c.want.Error()) || mb > 200 {
+			t.Logf("%d MB", mb)
+			if err == nil || !strings.Contains(err.Error(), c.want.Error()) || mb > 200 {
 				t.Errorf("got %v after %d MB, want %v", err, mb, c.want)
 			}
 		})
@@ -138,7 +139,8 @@ func TestSlowLargeSites(t *testing.T) {
 		{"1,000 services", filter("ACCEPT", "-i lo -j ACCEPT\n"+repeated(2000, "-s 10.%d.%d.%d/32 -p tcp -m tcp --dport 1000 -j DROP\n")), services, 2000},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if rules, report := importAccess(t, c.dump, testHost(c.services...)); len(rules) != c.want || report.Skipped.Count > 0 {
+			rules, report := importAccess(t, c.dump, testHost(c.services...))
+			if len(rules) != c.want || report.Skipped.Count > 0 {
 				t.Errorf("%d rules, want %d; %q", len(rules), c.want, lines(report.Skipped))
 			}
 		})
@@ -148,7 +150,8 @@ func TestSlowLargeSites(t *testing.T) {
 func TestFindingsAreLimited(t *testing.T) {
 	ruleset, err := filter("ACCEPT", strings.Repeat("-m comment --comment "+strings.Repeat("x", 1000)+" -j DROP\n", 150)).parse()
 	must.NoError(t, err)
-	if found := ruleset.Bypassed(); found.Count != 150 || len(found.List) != maxFindings || len(found.List[0].Text) != maxText+len("...") {
+	found := ruleset.Bypassed()
+	if found.Count != 150 || len(found.List) != maxFindings || len(found.List[0].Text) != maxText+len("...") {
 		t.Errorf("%d findings, %d listed, the first with %d bytes", found.Count, len(found.List), len(found.List[0].Text))
 	}
 }

@@ -47,11 +47,15 @@ func TestSlowRandomRulesets(t *testing.T) {
 						probes = append(probes, probesFor(s)...)
 					}
 					n, _ := k.compareMarks(probes, about)
-					allowed, denied, unchanged, marked = allowed+c.allowed, denied+c.denied, unchanged+len(c.unchanged), marked+n
+					allowed = allowed + c.allowed
+					denied = denied + c.denied
+					unchanged = unchanged + len(c.unchanged)
+					marked = marked + n
 				})
 			}
 			t.Logf("%d probes allowed, %d denied, %d marked; %d services left unchanged", allowed, denied, marked, unchanged)
-			if least := 10 * int(*seeds); *seeds >= 30 && (allowed < least || denied < least || marked < least/3) {
+			least := 10 * int(*seeds)
+			if *seeds >= 30 && (allowed < least || denied < least || marked < least/3) {
 				t.Error("little was tested")
 			}
 		})
@@ -91,7 +95,8 @@ func TestSlowRealFirewalls(t *testing.T) {
 	(&kernel{t: t}).run("", script, "--unpack")
 	host := testHost("tcp 192.0.2.10:22", "tcp 192.0.2.10:8080")
 	host.Services = append(host.Services, liveHost.Services...)
-	limited, forwarded := "TCP 192.0.2.10:22", "TCP 192.0.2.10:8080"
+	limited := "TCP 192.0.2.10:22"
+	forwarded := "TCP 192.0.2.10:8080"
 	for _, c := range []struct {
 		name, program, commands string
 		unchanged               []string
@@ -109,7 +114,8 @@ func TestSlowRealFirewalls(t *testing.T) {
 				k.run("", script, c.program, c.commands)
 				k.strict = true
 				got := k.compareAccess(host, c.commands)
-				if diff := cmp.Diff(c.unchanged, got.unchanged); diff != "" || got.allowed < 20 || got.denied < 20 {
+				diff := cmp.Diff(c.unchanged, got.unchanged)
+				if diff != "" || got.allowed < 20 || got.denied < 20 {
 					t.Errorf("%d probes allowed, %d denied; services left unchanged (-want +got):\n%s", got.allowed, got.denied, diff)
 				}
 				if *update && c.name == c.program {

@@ -45,7 +45,8 @@ func (rs *Ruleset) Marks(interfaces []string) (rules []lvs.MarkRule, report Repo
 		case c.nat:
 			start.problem = "its chain sees only the first packet of a connection"
 		}
-		im.ends, im.rivals = nil, im.marking[sameSince:]
+		im.ends = nil
+		im.rivals = im.marking[sameSince:]
 		im.follow(c, start, nil, 0)
 	}
 	im.spreadProblems()
@@ -58,8 +59,11 @@ func (rs *Ruleset) Marks(interfaces []string) (rules []lvs.MarkRule, report Repo
 	for _, v := range im.marking {
 		if v.selection.problem != "" {
 			report.Skipped.add(v.Place, v.selection.problem)
-		} else if rules = v.appendRules(rules, interfaces, &report); len(rules) > maxImported {
-			return nil, Report{}, errTooManyMade
+		} else {
+			rules = v.appendRules(rules, interfaces, &report)
+			if len(rules) > maxImported {
+				return nil, Report{}, errTooManyMade
+			}
 		}
 	}
 	return rules, report, nil
@@ -111,7 +115,8 @@ func (im *markImporter) addMarking(v visit, returns []visit) {
 	if len(s.Protocols) > 0 {
 		s.Protocols = slices.DeleteFunc(slices.Clone(s.Protocols), func(p lvs.Protocol) bool { return !p.HasPorts() })
 		if len(s.Protocols) == 0 {
-			s.Protocols, s.problem = []lvs.Protocol{otherProtocol}, "its protocol is not TCP, UDP or SCTP"
+			s.Protocols = []lvs.Protocol{otherProtocol}
+			s.problem = "its protocol is not TCP, UDP or SCTP"
 		}
 	}
 	im.marking = append(im.marking, v)

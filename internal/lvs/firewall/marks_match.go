@@ -73,6 +73,7 @@ func (c condition) match() (m match, problem string) {
 			return match{}, "it matches a number that a mark rule can't have"
 		}
 	}
-	m.SourcePorts, m.Ports = merged(m.SourcePorts), merged(m.Ports)
+	m.SourcePorts = merged(m.SourcePorts)
+	m.Ports = merged(m.Ports)
 	return m, ""
 }

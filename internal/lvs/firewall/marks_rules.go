@@ -42,7 +42,8 @@ func multiply[T any](rules []lvs.MarkRule, values []T, set func(*lvs.MarkRule, T
 	for _, r := range rules {
 		for _, v := range values {
 			set(&r, v)
-			if all = append(all, r); len(all) > maxImported {
+			all = append(all, r)
+			if len(all) > maxImported {
 				return all
 			}
 		}

@@ -77,13 +77,16 @@ func parseNFT(text string, texts map[nftHandle]string, twins []*iptablesChains, 
 			return nil, err
 		}
 	}
-	twinOf, original := map[*chain]*chain{}, map[*chain]*chain{}
+	twinOf := map[*chain]*chain{}
+	original := map[*chain]*chain{}
 	for name, c := range p.chains {
 		for _, t := range twins {
-			if twin := t.byName[name.table+" "+name.name]; twin != nil && t.family == nftFamilies[name.family] {
+			twin := t.byName[name.table+" "+name.name]
+			if twin != nil && t.family == nftFamilies[name.family] {
 				original[twin] = c
 				if twin.count == len(p.rules[c]) {
-					twinOf[c], c.where = twin, twin.where
+					twinOf[c] = twin
+					c.where = twin.where
 				}
 			}
 		}
@@ -146,7 +149,8 @@ func (p *nftParser) add(o nftObject) error {
 		case c.Family == "bridge" && made.hook != noHook:
 			made.hook = ingress
 		}
-		p.all, p.chains[nftName{c.Family, c.Table, c.Name}] = append(p.all, made), made
+		p.all = append(p.all, made)
+		p.chains[nftName{c.Family, c.Table, c.Name}] = made
 	}
 	if r := o.Rule; r != nil {
 		c := p.chains[nftName{r.Family, r.Table, r.Chain}]

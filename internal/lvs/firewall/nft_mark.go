@@ -2,7 +2,8 @@ package firewall
 
 // nftMark reduces an nft expression on the old mark to the form (mark & keep) ^ value.
 func nftMark(v any) (keep, value uint32, ok bool) {
-	if value, ok = mark.number(str(v)); ok {
+	value, ok = mark.number(str(v))
+	if ok {
 		return 0, value, true
 	}
 	op, body := only(v)
@@ -16,7 +17,8 @@ func nftMark(v any) (keep, value uint32, ok bool) {
 	keep, value, ok = nftMark(sides[0])
 	for _, side := range sides[1:] {
 		n, isNumber := mark.number(str(side))
-		switch ok = ok && isNumber; op {
+		ok = ok && isNumber
+		switch op {
 		case "&":
 			keep, value = keep&n, value&n
 		case "|":

@@ -41,13 +41,16 @@ func parseKey(v any) nftKey {
 		}
 		k = parseKey(sides[0])
 		mask, ok := nftBits(k.field, sides[1])
-		if k.mask &= mask; !ok || k.field < sourcePort {
-			k.name, k.field = "a part of "+strings.TrimPrefix(k.name, "a part of "), unknownField
+		k.mask &= mask
+		if !ok || k.field < sourcePort {
+			k.name = "a part of " + strings.TrimPrefix(k.name, "a part of ")
+			k.field = unknownField
 		}
 		return k
 	case "payload":
 		header := str(get(body, "protocol"))
-		k.name, k.implied = header+" "+str(get(body, "field")), impliedBy(header)
+		k.name = header + " " + str(get(body, "field"))
+		k.implied = impliedBy(header)
 	case "meta", "ct":
 		k.name += " " + str(get(body, "key"))
 		if k.name == "ct status" {
@@ -89,7 +92,8 @@ func (b *nftBuilder) match(op string, left, right any) (all []condition) {
 	var keys []nftKey
 	for _, part := range parts {
 		k := parseKey(part)
-		keys, all = append(keys, k), append(all, k.implied...)
+		keys = append(keys, k)
+		all = append(all, k.implied...)
 	}
 	b.left.spend(len(keys))
 	if len(keys) == 1 {

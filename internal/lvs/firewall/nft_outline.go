@@ -28,9 +28,12 @@ func outlineTables(outline string) (tables []nftName, dormant bool) {
 	open := false // the last table may still turn out to be dormant
 	for line := range strings.Lines(outline) {
 		if table, ok := tableOf(line); ok && len(tables) <= maxRules {
-			tables, open = append(tables, table), true
+			tables = append(tables, table)
+			open = true
 		} else if open && strings.HasPrefix(line, "\tflags ") && strings.Contains(line, "dormant") {
-			tables, open, dormant = tables[:len(tables)-1], false, true
+			tables = tables[:len(tables)-1]
+			open = false
+			dormant = true
 		}
 	}
 	return tables, dormant

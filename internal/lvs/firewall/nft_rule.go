@@ -77,9 +77,13 @@ func (b *nftBuilder) setVerdict(r *rule, kind string, body any) {
 	case kind == "goto" && r.to != nil:
 		r.verdict = goTo
 	case kind == "":
-		r.verdict, r.problem = leave, notInJSON
+		r.verdict = leave
+		r.problem = notInJSON
 	default:
-		r.verdict, r.to, r.problem, r.target = leave, nil, "it hands the packet to "+kind, kind
+		r.verdict = leave
+		r.to = nil
+		r.problem = "it hands the packet to " + kind
+		r.target = kind
 	}
 }
 
@@ -93,7 +97,9 @@ func (b *nftBuilder) extension(kind, name string) {
 	case name == "REJECT":
 		b.rule.verdict = deny
 	default:
-		b.rule.verdict, b.rule.problem, b.rule.target = leave, problem, name
+		b.rule.verdict = leave
+		b.rule.problem = problem
+		b.rule.target = name
 	}
 }
 
@@ -110,7 +116,8 @@ func (b *nftBuilder) split() {
 		return
 	}
 	first := b.rule
-	b.done, b.rule = append(b.done, first), &rule{Place: first.Place, conditions: slices.Clone(first.conditions)}
+	b.done = append(b.done, first)
+	b.rule = &rule{Place: first.Place, conditions: slices.Clone(first.conditions)}
 	b.left.spend(len(b.rule.conditions))
 	for i, c := range b.rule.conditions {
 		if first.mark != nil && c.tests(mark) || first.notrack && c.tests(ctState) {
@@ -130,6 +137,7 @@ func (b *nftBuilder) mangle(key, value any) {
 		}
 	case kind == "ct" || kind == "tcp option":
 	case !slices.Contains([]string{"priority", "nftrace", "secmark", "dscp", "ecn", "ttl", "hoplimit", "flowlabel"}, name):
-		b.rule.verdict, b.rule.problem = leave, "it rewrites the packet"
+		b.rule.verdict = leave
+		b.rule.problem = "it rewrites the packet"
 	}
 }

@@ -8,7 +8,8 @@ import (
 
 // lookup returns a condition that holds if the keys, concatenated, are among the values on the right side.
 func (b *nftBuilder) lookup(keys []nftKey, right any) condition {
-	s, id := b.namedSet(right), ""
+	s := b.namedSet(right)
+	id := ""
 	if s != nil {
 		for _, k := range keys {
 			id += fmt.Sprint(k.name, k.mask, " ")

@@ -9,7 +9,8 @@ func (b *nftBuilder) verdictMap(body any) {
 	elements, problem := b.elements(get(body, "data"))
 	type target struct{ kind, chain string }
 	var order []target
-	keys, bodies := map[target][]any{}, map[target]any{}
+	keys := map[target][]any{}
+	bodies := map[target]any{}
 	for _, e := range elements {
 		pair := list(e)
 		if len(pair) != 2 || str(pair[0]) == "*" {
@@ -21,7 +22,8 @@ func (b *nftBuilder) verdictMap(body any) {
 		if keys[t] == nil {
 			order = append(order, t)
 		}
-		keys[t], bodies[t] = append(keys[t], pair[0]), body
+		keys[t] = append(keys[t], pair[0])
+		bodies[t] = body
 	}
 	var rules []*rule
 	for _, t := range order {
@@ -32,12 +34,14 @@ func (b *nftBuilder) verdictMap(body any) {
 		if r.verdict == jump && len(order) > 1 && own[len(own)-1].tests(mark) {
 			problem = "it jumps by the mark, which the chain may change"
 		}
-		if rules = append(rules, r); !b.left.spend(len(r.conditions)) {
+		rules = append(rules, r)
+		if !b.left.spend(len(r.conditions)) {
 			break
 		}
 	}
 	if problem != "" {
-		b.rule.verdict, b.rule.problem = leave, problem
+		b.rule.verdict = leave
+		b.rule.problem = problem
 		return
 	}
 	b.done = append(b.done, rules...)

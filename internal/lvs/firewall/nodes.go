@@ -20,7 +20,8 @@ func (s nodes) empty() bool {
 }
 
 func (s nodes) word(i int) uint64 {
-	if i -= s.offset; i >= 0 && i < len(s.words) {
+	i -= s.offset
+	if i >= 0 && i < len(s.words) {
 		return s.words[i]
 	}
 	return 0
@@ -59,13 +60,15 @@ func (s nodes) within(runs []nodeRun) nodes {
 	if len(runs) == 0 {
 		return nodes{}
 	}
-	from, to := max(s.offset, int(runs[0].first)/64), min(s.offset+len(s.words), (int(runs[len(runs)-1].end)+63)/64)
+	from := max(s.offset, int(runs[0].first)/64)
+	to := min(s.offset+len(s.words), (int(runs[len(runs)-1].end)+63)/64)
 	if from >= to {
 		return nodes{}
 	}
 	found := nodes{from, make([]uint64, to-from)}
 	for _, r := range runs {
-		first, end := max(int(r.first), from*64), min(int(r.end), to*64)
+		first := max(int(r.first), from*64)
+		end := min(int(r.end), to*64)
 		for i := first / 64; i*64 < end; i++ {
 			mask := ^uint64(0) << max(0, first-i*64) & (^uint64(0) >> max(0, (i+1)*64-end))
 			found.words[i-from] |= s.words[i-s.offset] & mask

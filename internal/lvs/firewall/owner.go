@@ -51,7 +51,8 @@ func doubtfulRule(rules []string, ids map[string]int) (first string) {
 		rule := comment.ReplaceAllString(line, "")
 		for _, m := range ownerMatch.FindAllStringSubmatch(rule, -1) {
 			matches := func(id int) bool { return hasID(m[3], m[4], id) != (m[1] != "" || m[3] == "!= ") }
-			known, user := m[4] != "", matches(ids[m[2]])
+			known := m[4] != ""
+			user := matches(ids[m[2]])
 			switch {
 			case known && user && onlyAccepts.MatchString(strings.Replace(rule, m[0], "", 1)):
 				return ""
@@ -78,13 +79,17 @@ func (d *dump) ownerChains() (chains [][]string) {
 		line, _, _ = strings.Cut(line, " # handle ")
 		if table, ok := tableOf(line); ok {
 			inForce = slices.Contains(active, table)
-		} else if line = strings.TrimSpace(line); line == "COMMIT" || line == "}" {
-			last = ""
-		} else if inForce && (strings.Contains(line, "id-owner ") || strings.Contains(line, "meta sk")) {
-			if chain := cmp.Or(appendsTo.FindString(line), "of nft"); chain != last {
-				chains, last = append(chains, nil), chain
+		} else {
+			line = strings.TrimSpace(line)
+			if line == "COMMIT" || line == "}" {
+				last = ""
+			} else if inForce && (strings.Contains(line, "id-owner ") || strings.Contains(line, "meta sk")) {
+				if chain := cmp.Or(appendsTo.FindString(line), "of nft"); chain != last {
+					chains = append(chains, nil)
+					last = chain
+				}
+				chains[len(chains)-1] = append(chains[len(chains)-1], line)
 			}
-			chains[len(chains)-1] = append(chains[len(chains)-1], line)
 		}
 	}
 	return chains

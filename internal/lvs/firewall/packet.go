@@ -140,7 +140,8 @@ func (p *packet) after(r *rule) state {
 	s := p.state
 	switch m := r.mark; {
 	case m != nil && m.problem != "":
-		s.mark, s.unknownMark = 0, allBits
+		s.mark = 0
+		s.unknownMark = allBits
 	case m != nil:
 		s.unknownMark &^= m.mask
 		s.mark = (s.mark&^m.mask ^ m.value) &^ s.unknownMark

@@ -60,7 +60,8 @@ func (d *dump) readIPTables(ctx context.Context, prefix string, family lvs.Famil
 		programs = []string{prefix}
 	}
 	if nftUnloaded() { // the last program may be the legacy variant
-		if programs = programs[len(programs)-1:]; len(legacy) == 0 {
+		programs = programs[len(programs)-1:]
+		if len(legacy) == 0 {
 			return nil
 		}
 	}

@@ -44,7 +44,8 @@ func newSourceTree(f lvs.Family, rules []*rule) *sourceTree {
 	slices.SortFunc(t.prefixes, comparePrefixes)
 	t.prefixes = slices.Compact(t.prefixes)
 	n := len(t.prefixes)
-	t.parent, t.end = make([]int, n), slices.Repeat([]int{n}, n)
+	t.parent = make([]int, n)
+	t.end = slices.Repeat([]int{n}, n)
 	for i := 1; i < n; i++ {
 		above := i - 1
 		for ; !t.prefixes[above].Contains(t.prefixes[i].Addr()); above = t.parent[above] {

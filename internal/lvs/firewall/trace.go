@@ -79,7 +79,8 @@ func (t *trace) follow(c *chain, depth int) *rule {
 		case matches == maybe:
 			return inDoubt
 		}
-		switch t.state = t.after(r); r.verdict {
+		t.state = t.after(r)
+		switch r.verdict {
 		case next:
 		case back:
 			return nil

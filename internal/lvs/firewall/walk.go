@@ -30,7 +30,8 @@ type flow struct {
 func (fs *flows) add(s state, sources, frame nodes) {
 	i := slices.IndexFunc(*fs, func(f flow) bool { return f.state == s })
 	if i < 0 {
-		i, *fs = len(*fs), append(*fs, flow{s, frame.blank()})
+		i = len(*fs)
+		*fs = append(*fs, flow{s, frame.blank()})
 	}
 	(*fs)[i].add(sources)
 }
@@ -57,7 +58,9 @@ func (w *walk) collect(fs *flows, s state, sources, frame nodes) {
 
 // start sends the sources through all base chains.
 func (w *walk) start(sources nodes) {
-	w.accepted, w.denied, w.lost = sources.blank(), sources.blank(), sources.blank()
+	w.accepted = sources.blank()
+	w.denied = sources.blank()
+	w.lost = sources.blank()
 	current := flows{{nodes: sources.clone()}}
 	for _, c := range w.base {
 		if !w.spend(allocationSteps + len(sources.words)) {
@@ -116,7 +119,8 @@ func (w *walk) chain(c *chain, entering flow, passed *flows, depth int) (returne
 	if depth > maxDepth && w.err == nil {
 		w.err = errTooDeep
 	}
-	frame, live := entering.nodes, flows{entering}
+	frame := entering.nodes
+	live := flows{entering}
 	w.spend(2 * allocationSteps)
 	for _, r := range c.rules {
 		if !w.spend(1) {
@@ -158,9 +162,11 @@ func (w *walk) take(r *rule, live nodes) nodes {
 	case r.mark != nil && r.mark.problem != "":
 		doubt = r.mark.problem
 	case r.notrack && w.sinceConntrack() == maybe:
-		doubt, m.must = "its chain has the same priority as conntrack", nodes{}
+		doubt = "its chain has the same priority as conntrack"
+		m.must = nodes{}
 	case r.verdict == deny && w.at.nat: // the kernel skips such a chain until something turns conntrack on
-		doubt, m.must = "it denies in a chain of type nat", nodes{}
+		doubt = "it denies in a chain of type nat"
+		m.must = nodes{}
 	}
 	if doubt != "" && w.ignored[r.Place] {
 		return nodes{}
@@ -205,7 +211,8 @@ func (w *walk) deny(r *rule, sources nodes) {
 	}
 	n := 0
 	for i := range sources.each() {
-		if n++; w.deniedBy[i] == nil {
+		n++
+		if w.deniedBy[i] == nil {
 			w.deniedBy[i] = r
 		}
 	}

@@ -9,7 +9,8 @@ type matched struct {
 
 // match evaluates conditions for the sources.
 func (w *walk) match(conditions []condition, sources nodes) matched {
-	doubt, assumes := "", false
+	doubt := ""
+	assumes := false
 	for i := range conditions {
 		c := &conditions[i]
 		if c.field == source || c.field == anyOf {
@@ -44,7 +45,8 @@ func (w *walk) match(conditions []condition, sources nodes) matched {
 	}
 	w.spend(len(m.may.words) / wordsPerStep)
 	if doubt != "" {
-		m.must, m.doubt = nodes{}, doubt
+		m.must = nodes{}
+		m.doubt = doubt
 	}
 	return m
 }

@@ -17,20 +17,25 @@ func (p *parser) endpoint(s string) (netip.Addr, port, bool) {
 	if strings.Trim(s, "0123456789") == "" {
 		return netip.Addr{}, port{}, false // a port alone, or nothing
 	}
-	host, portText, hasPort := s, "", false
+	host := s
+	portText := ""
+	hasPort := false
 	if inner, ok := strings.CutPrefix(s, "["); ok {
-		if host, portText, hasPort = strings.Cut(inner, "]:"); !hasPort || strings.Contains(host, "]") {
+		host, portText, hasPort = strings.Cut(inner, "]:")
+		if !hasPort || strings.Contains(host, "]") {
 			return netip.Addr{}, port{}, false
 		}
 	}
 	addr, ok := ipv6Address(host)
 	if !ok {
 		// ipvsadm ignores the port after brackets that hold no IPv6 address.
-		if hasPort = false; strings.Contains(host, ":") {
+		hasPort = false
+		if strings.Contains(host, ":") {
 			i := strings.LastIndexByte(host, ':')
 			host, portText, hasPort = host[:i], host[i+1:], true
 		}
-		if addr, ok = p.ipv4Host(host); !ok {
+		addr, ok = p.ipv4Host(host)
+		if !ok {
 			return netip.Addr{}, port{}, false
 		}
 	}

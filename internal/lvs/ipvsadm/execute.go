@@ -107,7 +107,8 @@ func (s *session) open(mode Mode) error {
 	if err != nil {
 		return &refusal{status: statusRefused, text: "Can't initialize ipvs: " + err.Error()}
 	}
-	s.table, s.mode = table, mode
+	s.table = table
+	s.mode = mode
 	if s.inTransaction {
 		return table.Begin()
 	}

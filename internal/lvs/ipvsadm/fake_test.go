@@ -227,7 +227,8 @@ func (t *fakeTable) StartDaemon(d lvs.SyncDaemon) error {
 		headers = 48
 	}
 	d.MaxLen = cmp.Or(d.MaxLen, uint16(mtu)-headers)
-	d.Port, d.TTL = cmp.Or(d.Port, 8848), cmp.Or(d.TTL, 1)
+	d.Port = cmp.Or(d.Port, 8848)
+	d.TTL = cmp.Or(d.TTL, 1)
 	t.daemons = append(t.daemons, d)
 	slices.SortFunc(t.daemons, func(a, b lvs.SyncDaemon) int { return cmp.Compare(a.Role, b.Role) })
 	return nil

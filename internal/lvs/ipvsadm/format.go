@@ -87,7 +87,8 @@ const (
 
 // endpoint formats an address and a port, as names unless the format is numeric.
 func (s *session) endpoint(f format, protocol lvs.Protocol, a netip.AddrPort) string {
-	host, port := a.Addr().String(), strconv.Itoa(int(a.Port()))
+	host := a.Addr().String()
+	port := strconv.Itoa(int(a.Port()))
 	if !f.numeric {
 		if name, ok := s.env.Hosts.Name(a.Addr()); ok {
 			host = name

@@ -70,7 +70,8 @@ func (p *parser) localAddress(arg argument) (err error) {
 // editKeepingLocal edits a service, and keeps what -E has no option for: its local addresses, and lvs.ECMP.
 func editKeepingLocal(t Store, svc lvs.Service) error {
 	if old, err := t.StagedService(svc.ServiceKey); err == nil { // otherwise EditService reports the error
-		svc.Local, svc.Flags = old.Local, svc.Flags|old.Flags&lvs.ECMP
+		svc.Local = old.Local
+		svc.Flags = svc.Flags | old.Flags&lvs.ECMP
 	}
 	return t.EditService(svc)
 }

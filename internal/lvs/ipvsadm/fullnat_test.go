@@ -19,7 +19,8 @@ func TestFullNAT(t *testing.T) {
 			"-a" + service + "-r 198.51.100.11:8080 --fullnat -w 2\n"
 	)
 	table := newFake()
-	local, web := netip.MustParseAddr("198.51.100.200"), lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("[2001:db8::1]:80"), Family: lvs.IPv6}
+	local := netip.MustParseAddr("198.51.100.200")
+	web := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("[2001:db8::1]:80"), Family: lvs.IPv6}
 	table.local = map[lvs.LocalUse]int{{Service: web, Addr: local}: 1, {Service: lvs.ServiceKey{Mark: 7, Family: lvs.IPv4}, Addr: local}: 2}
 	for _, step := range []struct {
 		line string

@@ -81,7 +81,8 @@ func TestRestoreMany(t *testing.T) {
 		fmt.Fprintf(&rules, "-A -t 192.0.2.%d:%d -s rr\n-a -t 192.0.2.%d:%d -r 198.51.100.1 -m\n", i%250, i+1, i%250, i+1)
 	}
 	table := newFake()
-	if got := run(table, goldenHosts, rules.String(), "ipvsadm", "-R"); got != (result{}) || len(table.services) != 10_000 {
+	got := run(table, goldenHosts, rules.String(), "ipvsadm", "-R")
+	if got != (result{}) || len(table.services) != 10_000 {
 		t.Errorf("%+v, %d services", got, len(table.services))
 	}
 }

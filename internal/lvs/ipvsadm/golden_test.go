@@ -55,12 +55,14 @@ func traffic(t *testing.T, table *fakeTable) {
 	web.Stats = counters([10]uint64{10, 50, 35, 2680, 2080, 0, 1, 1, 45, 35})
 	web.Destinations[0].Stats = counters([10]uint64{5, 25, 18, 1340, 1066, 0, 0, 0, 22, 18})
 	web.Destinations[1].Stats = counters([10]uint64{5, 25, 17, 1340, 1014, 0, 0, 0, 22, 17})
-	web.Destinations[0].InactConns, web.Destinations[1].InactConns = 5, 5
+	web.Destinations[0].InactConns = 5
+	web.Destinations[1].InactConns = 5
 
 	held := service(t, table, "TCP 10.9.9.9:8443")
 	held.Stats = counters([10]uint64{4, 20, 16, 1072, 936, 0, 1, 1, 63, 61})
 	held.Destinations[0].Stats = held.Stats
-	held.Destinations[0].ActiveConns, held.Destinations[0].PersistConns = 4, 1
+	held.Destinations[0].ActiveConns = 4
+	held.Destinations[0].PersistConns = 1
 
 	dns := service(t, table, "UDP 10.9.9.9:53")
 	dns.Stats = counters([10]uint64{4, 4, 0, 116, 0, 0, 0, 0, 3, 0})
@@ -68,7 +70,8 @@ func traffic(t *testing.T, table *fakeTable) {
 
 	six := service(t, table, "TCP [fd09::9]:80")
 	six.Stats = counters([10]uint64{2, 4, 0, 320, 0, 0, 0, 0, 20, 0})
-	six.Destinations[0].Stats, six.Destinations[0].ActiveConns = six.Stats, 2
+	six.Destinations[0].Stats = six.Stats
+	six.Destinations[0].ActiveConns = 2
 }
 
 // counters returns the totals and the rates, each in the order of a listing's columns.
@@ -107,7 +110,8 @@ func readOrder(t *testing.T, listing string) map[lvs.ServiceKey]int {
 			if _, err := fmt.Sscan(fields[1], &mark); err != nil {
 				t.Fatal(err)
 			}
-			key.Mark, key.Family = uint32(mark), lvs.IPv4
+			key.Mark = uint32(mark)
+			key.Family = lvs.IPv4
 			if fields[2] == "IPv6" {
 				key.Family = lvs.IPv6
 			}
@@ -165,7 +169,8 @@ func TestGoldenPrograms(t *testing.T) {
 
 // TestErrors replays the usages, most of them wrong, with their messages and statuses.
 func TestErrors(t *testing.T) {
-	table, count := newFake(), 0
+	table := newFake()
+	count := 0
 	for _, r := range readTranscript(t, "50-errors.txt") {
 		r.replay(t, table, goldenHosts)
 		count++

@@ -31,7 +31,8 @@ func (r *resolver) Addr(name string) (netip.Addr, bool) {
 func (r *resolver) Name(addr netip.Addr) (string, bool) {
 	name, known := r.names[addr]
 	if !known {
-		if found, err := net.DefaultResolver.LookupAddr(context.Background(), addr.String()); err == nil && len(found) > 0 {
+		found, err := net.DefaultResolver.LookupAddr(context.Background(), addr.String())
+		if err == nil && len(found) > 0 {
 			name = strings.TrimSuffix(found[0], ".")
 		}
 		r.names[addr] = name

@@ -37,9 +37,11 @@ func ipv4Part(s string) (uint64, bool) {
 	base := 10
 	switch {
 	case len(s) > 2 && (s[:2] == "0x" || s[:2] == "0X"):
-		base, s = 16, s[2:]
+		base = 16
+		s = s[2:]
 	case len(s) > 1 && s[0] == '0':
-		base, s = 8, s[1:]
+		base = 8
+		s = s[1:]
 	}
 	n, err := strconv.ParseUint(s, base, 32)
 	return n, err == nil

@@ -26,7 +26,8 @@ func leadingNumber(s string) (int64, string) {
 	if negative || strings.HasPrefix(digits, "+") {
 		digits = digits[1:]
 	}
-	n, i := int64(0), 0
+	n := int64(0)
+	i := 0
 	for i < len(digits) && '0' <= digits[i] && digits[i] <= '9' {
 		if n > (math.MaxInt64-9)/10 {
 			n = math.MaxInt64

@@ -72,7 +72,8 @@ func (p *parser) readCommand(sc *scanner, program string) error {
 	if err != nil || spec.command == noCommand {
 		return tryHelp(program)
 	}
-	p.command, sc.command = spec.command, spec.command
+	p.command = spec.command
+	sc.command = spec.command
 	if spec.apply == nil {
 		return nil
 	}

@@ -35,9 +35,11 @@ func serviceAddress(protocol lvs.Protocol) func(*parser, argument) error {
 // setFamily records the service's address family. For IPv6 it replaces the default persistence netmask with prefix
 // length 128.
 func (p *parser) setFamily(family lvs.Family) {
-	p.family, p.service.Family = family, family
+	p.family = family
+	p.service.Family = family
 	if family == lvs.IPv6 {
-		p.service.Netmask, p.service.PrefixLen = netip.Addr{}, 128
+		p.service.Netmask = netip.Addr{}
+		p.service.PrefixLen = 128
 	}
 }
 

@@ -49,7 +49,8 @@ func (s *servicesFile) load() {
 	if s.names != nil {
 		return
 	}
-	s.names, s.ports = map[portKey]string{}, map[nameKey]uint16{}
+	s.names = map[portKey]string{}
+	s.ports = map[nameKey]uint16{}
 	text, err := os.ReadFile(s.file)
 	if err != nil {
 		return

@@ -23,7 +23,8 @@ func (s *session) restore() outcome {
 	if err != nil {
 		return s.failed(err)
 	}
-	s.restoring, s.inTransaction = true, true
+	s.restoring = true
+	s.inTransaction = true
 	if s.script {
 		s.ipvsadm([]string{"-C"})
 	}
@@ -64,7 +65,8 @@ func (s *session) restoreLines(rules string) outcome {
 		if len(words) == 0 || s.script && strings.HasPrefix(line, "#") {
 			continue
 		}
-		if last = s.ipvsadm(words); last.final {
+		last = s.ipvsadm(words)
+		if last.final {
 			return last
 		}
 	}
@@ -104,6 +106,7 @@ func (s *session) saveScript(args []string) int {
 // restoreScript implements ipvsadm-restore: it replaces the whole table with the rules on stdin, in one transaction.
 // Comment lines are skipped.
 func (s *session) restoreScript() int {
-	s.name, s.script = "ipvsadm", true
+	s.name = "ipvsadm"
+	s.script = true
 	return s.restore().status
 }

@@ -81,7 +81,8 @@ func TestAddPastLimit(t *testing.T) {
 	} {
 		var stderr strings.Builder
 		env := Env{Stdout: io.Discard, Stderr: &stderr, Hosts: goldenHosts, Open: func(Mode) (Table, error) { return table, nil }}
-		if Run(env, "ipvsadm", strings.Fields(step[0])); stderr.String() != step[1] {
+		Run(env, "ipvsadm", strings.Fields(step[0]))
+		if stderr.String() != step[1] {
 			t.Errorf("%s: got %q, want %q", step[0], stderr.String(), step[1])
 		}
 	}

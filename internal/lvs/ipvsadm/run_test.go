@@ -147,7 +147,8 @@ func TestOpenFails(t *testing.T) {
 		var stdout, stderr bytes.Buffer
 		env := Env{Stdout: &stdout, Stderr: &stderr, Open: func(Mode) (Table, error) { return nil, row.err }}
 		got := result{Status: Run(env, "ipvsadm", []string{"-Ln"})}
-		got.Stdout, got.Stderr = stdout.String(), stderr.String()
+		got.Stdout = stdout.String()
+		got.Stderr = stderr.String()
 		if got != row.want {
 			t.Errorf("%v: %+v, want %+v", row.err, got, row.want)
 		}
@@ -224,7 +225,8 @@ func TestBrokenStreams(t *testing.T) {
 		{"-C", 2, "close table: broken\n"},
 	} {
 		stderr.Reset()
-		if status := Run(env, "ipvsadm", strings.Fields(row.args)); status != row.status || stderr.String() != row.want {
+		status := Run(env, "ipvsadm", strings.Fields(row.args))
+		if status != row.status || stderr.String() != row.want {
 			t.Errorf("%s: status %d, %q, want %d, %q", row.args, status, stderr.String(), row.status, row.want)
 		}
 	}

@@ -47,18 +47,21 @@ func (s *scanner) scan() (*switchSpec, argument, error) {
 			s.bundle = word[1:]
 		} else {
 			name, joined.text, joined.given = strings.Cut(name, "=")
-			if found = cmp.Or(s.findFullNAT(name, 0), findLong(name)); found == nil {
+			found = cmp.Or(s.findFullNAT(name, 0), findLong(name))
+			if found == nil {
 				return nil, argument{}, errUnknownOption
 			}
 		}
 	}
 	if found == nil {
-		if found = cmp.Or(s.findFullNAT("", s.bundle[0]), findShort(s.bundle[0])); found == nil {
+		found = cmp.Or(s.findFullNAT("", s.bundle[0]), findShort(s.bundle[0]))
+		if found == nil {
 			return nil, argument{}, errUnknownOption
 		}
 		s.bundle = s.bundle[1:]
 		if after, ok := strings.CutPrefix(s.bundle, "="); ok {
-			joined, s.bundle = argument{after, true}, ""
+			joined = argument{after, true}
+			s.bundle = ""
 		}
 	}
 	arg, err := s.argument(found, joined)

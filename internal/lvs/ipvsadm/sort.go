@@ -64,13 +64,16 @@ func mergeSort[T any](s []T, compare func(a, b *T) int) []T {
 	if len(s) <= 1 {
 		return s
 	}
-	a, b := mergeSort(s[:len(s)/2], compare), mergeSort(s[len(s)/2:], compare)
+	a := mergeSort(s[:len(s)/2], compare)
+	b := mergeSort(s[len(s)/2:], compare)
 	merged := make([]T, 0, len(s))
 	for len(a) > 0 && len(b) > 0 {
 		if compare(&a[0], &b[0]) <= 0 {
-			merged, a = append(merged, a[0]), a[1:]
+			merged = append(merged, a[0])
+			a = a[1:]
 		} else {
-			merged, b = append(merged, b[0]), b[1:]
+			merged = append(merged, b[0])
+			b = b[1:]
 		}
 	}
 	return append(append(merged, a...), b...)

@@ -4,7 +4,8 @@ package schedule
 func heaviest(servers []Server, fit func(Server) bool) (index int, ok bool) {
 	for i, s := range servers {
 		if s.usable() && fit(s) && (!ok || s.Weight > servers[index].Weight) {
-			index, ok = i, true
+			index = i
+			ok = true
 		}
 	}
 	return index, ok

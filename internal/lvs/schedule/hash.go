@@ -48,7 +48,8 @@ func DestinationHashTable(n int) Table {
 // at least one.
 func fill(n int, weight func(i int) int32) Table {
 	var t Table
-	server, filled := 0, int32(0)
+	server := 0
+	filled := int32(0)
 	for b := range t {
 		if n == 0 {
 			t[b] = NoServer
@@ -57,7 +58,8 @@ func fill(n int, weight func(i int) int32) Table {
 		t[b] = int32(server)
 		filled++
 		if filled >= weight(server) {
-			server, filled = (server+1)%n, 0
+			server = (server + 1) % n
+			filled = 0
 		}
 	}
 	return t

@@ -19,7 +19,8 @@ func cheapest(servers []Server, load func(Server) uint64, weight func(Server) ui
 		}
 		best := servers[index]
 		if !ok || load(s)*weight(best) < load(best)*weight(s) {
-			index, ok = i, true
+			index = i
+			ok = true
 		}
 	}
 	return index, ok

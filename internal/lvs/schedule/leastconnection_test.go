@@ -98,8 +98,10 @@ func TestLeastRatio(t *testing.T) {
 					if s.Weight == 0 || s.Overloaded {
 						continue
 					}
-					if ratio := big.NewRat(test.load(s), int64(s.Weight)); least == nil || ratio.Cmp(least) < 0 {
-						want, least = i, ratio
+					ratio := big.NewRat(test.load(s), int64(s.Weight))
+					if least == nil || ratio.Cmp(least) < 0 {
+						want = i
+						least = ratio
 					}
 				}
 				s, _ := New(test.name, 0)

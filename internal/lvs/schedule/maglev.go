@@ -41,7 +41,8 @@ func NewMaglevTable(servers []Server, family lvs.Family) *MaglevTable {
 	first := max(len(servers)-MaglevBuckets, 0)
 	servers = servers[first:]
 	turns := maglevTurns(servers)
-	next, skip := make([]uint32, len(servers)), make([]uint32, len(servers))
+	next := make([]uint32, len(servers))
+	skip := make([]uint32, len(servers))
 	hasWeight := false
 	for i, s := range servers {
 		v := foldAs(family, s.Addr.Addr()) + uint32(s.Addr.Port())
@@ -59,7 +60,8 @@ func NewMaglevTable(servers []Server, family lvs.Family) *MaglevTable {
 					next[i] = (next[i] + skip[i]) % MaglevBuckets
 				}
 				t[next[i]] = uint16(first + i)
-				if filled++; filled == MaglevBuckets {
+				filled++
+				if filled == MaglevBuckets {
 					return &t
 				}
 			}

@@ -134,7 +134,8 @@ func TestMaglevOfTooMany(t *testing.T) {
 		servers[i] = Server{Addr: netip.AddrPortFrom(netip.MustParseAddr("198.51.100.1"), uint16(1+i))}.Reweigh(1)
 	}
 	servers[0].LastWeight = 1000 // it does not scale the others either
-	before, after := NewMaglevTable(servers[newer:], lvs.IPv4), NewMaglevTable(servers, lvs.IPv4)
+	before := NewMaglevTable(servers[newer:], lvs.IPv4)
+	after := NewMaglevTable(servers, lvs.IPv4)
 	for b, i := range after {
 		if i != before[b]+newer {
 			t.Fatalf("bucket %d has server %d, want %d", b, i, before[b]+newer)

@@ -44,7 +44,10 @@ func (m *maglevHash) Pick(servers []Server, p Packet) (int, bool) {
 
 // Changed stores the new server list and discards mh's lookup table. The next Pick rebuilds it, because that needs the VIP's
 // address family, which only a packet supplies.
-func (m *maglevHash) Changed(_, after []Server) { m.servers, m.table = after, nil }
+func (m *maglevHash) Changed(_, after []Server) {
+	m.servers = after
+	m.table = nil
+}
 
 // at returns the index of the server in a hash bucket. ok is false if there is none, or it has weight 0 or is overloaded.
 func (m *maglevHash) at(bucket uint32, servers []Server) (index int, ok bool) {

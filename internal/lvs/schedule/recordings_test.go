@@ -91,7 +91,8 @@ func TestRunsWithEdits(t *testing.T) {
 		steps := append([]string{"service " + test.service}, adds(test.weights)...)
 		for _, step := range test.steps {
 			if strings.HasPrefix(step, "connect") {
-				step, answers = step+" "+answers[0], answers[1:]
+				step = step + " " + answers[0]
+				answers = answers[1:]
 			}
 			steps = append(steps, step)
 		}

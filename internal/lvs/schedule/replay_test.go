@@ -45,7 +45,9 @@ func (r *replay) do(line string) error {
 	case "expire":
 		for i := range r.servers {
 			s := &r.servers[i]
-			s.Active, s.Inactive, s.Overloaded = 0, 0, false
+			s.Active = 0
+			s.Inactive = 0
+			s.Overloaded = false
 		}
 		return nil
 	case "pass":
@@ -82,7 +84,8 @@ func (r *replay) schedule(name string) error {
 		return fmt.Errorf("no model of %q", name)
 	}
 	s.Changed(nil, r.servers)
-	r.scheduler, r.name = s, name
+	r.scheduler = s
+	r.name = name
 	return nil
 }
 
@@ -103,7 +106,8 @@ func (r *replay) change(command string, args []string) error {
 	case "add":
 		s := r.trash[addr]
 		delete(r.trash, addr)
-		s.Addr, s.LastWeight = addr, 0
+		s.Addr = addr
+		s.LastWeight = 0
 		s = s.Reweigh(int32(weight))
 		r.servers = slices.Insert(r.servers, 0, s)
 		if len(args) > 2 {

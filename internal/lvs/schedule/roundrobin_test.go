@@ -37,7 +37,8 @@ func TestFollow(t *testing.T) {
 func TestRoundRobinIsFair(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		weights := rapid.SliceOfN(rapid.Int32Range(0, 3), 1, 20).Draw(t, "weights")
-		servers, usable := list(weights...), 0
+		servers := list(weights...)
+		usable := 0
 		for _, s := range servers {
 			if s.usable() {
 				usable++

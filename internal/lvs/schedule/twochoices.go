@@ -26,7 +26,8 @@ func TwoChoices(servers []Server, first, second uint32) (index int, ok bool) {
 	if total == 0 {
 		return 0, false
 	}
-	i, j := drawn(servers, total, first), drawn(servers, total, second)
+	i := drawn(servers, total, first)
+	j := drawn(servers, total, second)
 	a, b := servers[i], servers[j]
 	if overhead(b)*uint64(a.Weight) < overhead(a)*uint64(b.Weight) {
 		return j, true

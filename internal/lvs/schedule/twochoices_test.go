@@ -8,7 +8,8 @@ func TestTwoChoices(t *testing.T) {
 	idle, loaded := list(1, 0, 2), list(1, 0, 2)
 	loaded[0].Active = 1
 	tied := list(1, 2)
-	tied[0].Active, tied[1].Active = 1, 2
+	tied[0].Active = 1
+	tied[1].Active = 2
 	full := list(1, 2)
 	full[0].Overloaded = true
 	tests := []struct {

@@ -40,7 +40,8 @@ func (w WRR) Changed(weights []int32) WRR { return w.Adjusted(WRRParameters(weig
 // Current, the lowest weight that this pass over the list accepts, restarts at the maximum if it is 0 or above it.
 // Otherwise, with a step above 1, it is aligned so that the last pass accepts weight 1.
 func (w WRR) Adjusted(step, maximum int32) WRR {
-	w.Step, w.Maximum = step, maximum
+	w.Step = step
+	w.Maximum = maximum
 	switch {
 	case w.Current > w.Maximum || w.Current == 0:
 		w.Current = w.Maximum

@@ -87,8 +87,10 @@ func (m MIB) advance(e encoder, ranges []searchRange) (_ encoder, found bool) {
 		if !ok {
 			v = Variable{r.start, Value{Type: endOfView}}
 		}
-		e, found = e.variable(&v), found || ok
-		r.start, r.include = v.Name, false
+		e = e.variable(&v)
+		found = found || ok
+		r.start = v.Name
+		r.include = false
 	}
 	return e, found
 }

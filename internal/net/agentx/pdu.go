@@ -45,7 +45,9 @@ func readPDU(r io.Reader) (*pdu, error) {
 	}
 	p := &pdu{kind: header[1], flags: header[2], payload: header[4:]}
 	d := p.decoder()
-	p.session, p.transaction, p.packet = d.uint32(), d.uint32(), d.uint32()
+	p.session = d.uint32()
+	p.transaction = d.uint32()
+	p.packet = d.uint32()
 	size := d.uint32()
 	if header[0] != version || size > maxPayload {
 		return nil, fmt.Errorf("it doesn't speak AgentX: it sent %q", header[:])
@@ -109,10 +111,12 @@ func (p *pdu) decoder() *decoder {
 // word returns the next four bytes. Every field fills whole words.
 func (d *decoder) word() (w []byte) {
 	if len(d.rest) < 4 {
-		d.rest, d.err = nil, errors.New("its message is cut short")
+		d.rest = nil
+		d.err = errors.New("its message is cut short")
 		return make([]byte, 4)
 	}
-	w, d.rest = d.rest[:4], d.rest[4:]
+	w = d.rest[:4]
+	d.rest = d.rest[4:]
 	return w
 }
 

@@ -36,7 +36,8 @@ func Open(ctx context.Context, conn net.Conn, name string, mib MIB) (*Session, e
 	s := &Session{conn: conn, ended: make(chan struct{})}
 	go func() {
 		defer close(s.ended)
-		if s.err = s.serve(mib); errors.Is(s.err, io.EOF) {
+		s.err = s.serve(mib)
+		if errors.Is(s.err, io.EOF) {
 			s.err = errors.New("the master agent has closed the connection")
 		}
 	}()

@@ -104,7 +104,8 @@ func TestSession(t *testing.T) {
 				01000000 00000008 0042 0000 01000000 00000002 00000007`, 0)
 			m.expect(pduPing, "", errNotOpen)
 		}()
-		if err := s.Register(t.Context(), &mib[0]); !Refused(err) || !strings.Contains(err.Error(), "another subagent") {
+		err := s.Register(t.Context(), &mib[0])
+		if !Refused(err) || !strings.Contains(err.Error(), "another subagent") {
 			t.Errorf("a duplicate: %v", err)
 		}
 		must.NoError(t, s.Register(t.Context(), &mib[1]))

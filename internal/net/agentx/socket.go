@@ -18,7 +18,8 @@ const defaultPort = "705"
 // PATH, unix:PATH, or [tcp:|tcp6:|udp:|udp6:][HOST][:PORT].
 func ParseSocket(text string) (network, address string, err error) {
 	kind, rest, _ := strings.Cut(text, ":")
-	switch network = strings.Replace(strings.Replace(strings.ToLower(kind), "ipv6", "6", 1), "v6", "6", 1); {
+	network = strings.Replace(strings.Replace(strings.ToLower(kind), "ipv6", "6", 1), "v6", "6", 1)
+	switch {
 	case strings.HasPrefix(text, "/"):
 		return "unix", text, nil
 	case network == "unix" && rest != "":
@@ -26,13 +27,16 @@ func ParseSocket(text string) (network, address string, err error) {
 	case network == "tcp", network == "udp": // net-snmp listens on IPv4 alone
 		network += "4"
 	case network != "tcp6" && network != "udp6":
-		network, rest = "tcp4", text
+		network = "tcp4"
+		rest = text
 	}
 	host, port, err := net.SplitHostPort(rest)
 	if err != nil {
-		host, port = strings.Trim(rest, "[]"), defaultPort
+		host = strings.Trim(rest, "[]")
+		port = defaultPort
 		if _, err := strconv.Atoi(rest); err == nil {
-			host, port = "", rest
+			host = ""
+			port = rest
 		}
 	}
 	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 || text == "" || !isHost(host) {

@@ -43,11 +43,13 @@ func (t *Table) next(start OID, include bool) (Variable, bool) {
 	if len(t.rows) == 0 || t.oid.precedes(start) {
 		return Variable{}, false
 	}
-	column, first := uint64(0), 0
+	column := uint64(0)
+	first := 0
 	if len(start) > len(t.oid) && start.hasPrefix(t.oid) {
 		var found bool
 		column = uint64(start[len(t.oid)])
-		if first, found = t.search(start[len(t.oid)+1:]); found && !include {
+		first, found = t.search(start[len(t.oid)+1:])
+		if found && !include {
 			first++
 		}
 	}
@@ -88,7 +90,8 @@ func (m MIB) Next(start OID, include bool, end OID) (Variable, bool) {
 				continue
 			}
 			if v, ok := t.next(start, include); ok && below(v.Name) {
-				best, end = v, v.Name
+				best = v
+				end = v.Name
 			}
 		}
 	}
@@ -108,7 +111,9 @@ func (m MIB) get(name OID) Value {
 			}
 			missing.Type = noSuchInstance
 			if i, found := t.search(name[len(t.oid)+1:]); found {
-				if row, column := t.rows[i].row(), uint64(name[len(t.oid)]); column < uint64(len(row)) && row[column].Type != 0 {
+				row := t.rows[i].row()
+				column := uint64(name[len(t.oid)])
+				if column < uint64(len(row)) && row[column].Type != 0 {
 					return row[column]
 				}
 			}

@@ -37,11 +37,13 @@ func TestLookups(t *testing.T) {
 	check := func(t interface{ Errorf(string, ...any) }, start, end OID, include bool) {
 		var want OID
 		for _, name := range sampleNames {
-			if order := slices.Compare(name, start); want == nil && (order > 0 || order == 0 && include) && (len(end) == 0 || slices.Compare(name, end) < 0) {
+			order := slices.Compare(name, start)
+			if want == nil && (order > 0 || order == 0 && include) && (len(end) == 0 || slices.Compare(name, end) < 0) {
 				want = name
 			}
 		}
-		if got, ok := mib.Next(start, include, end); !slices.Equal(got.Name, want) || ok != (want != nil) || ok && got.Value != mib.get(want) {
+		got, ok := mib.Next(start, include, end)
+		if !slices.Equal(got.Name, want) || ok != (want != nil) || ok && got.Value != mib.get(want) {
 			t.Errorf("next after %v before %v, include %v: %v, want %v", start, end, include, got, want)
 		}
 		if exists := slices.ContainsFunc(sampleNames, func(o OID) bool { return slices.Equal(o, start) }); exists != (mib.get(start).Type < noSuchObject) {
@@ -77,7 +79,8 @@ func TestNextBuildsOnlyWhatItNeeds(t *testing.T) {
 }
 
 func TestValues(t *testing.T) {
-	v4, v6 := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("2001:db8::1")
+	v4 := netip.MustParseAddr("192.0.2.1")
+	v6 := netip.MustParseAddr("2001:db8::1")
 	got := []Value{Integer(-2), Counter(1<<32 + 5), Ticks(3 * time.Second), Truth(false), Address(v4), Address(netip.Addr{}), IPAddress(v4), IPAddress(v6)}
 	want := []Value{
 		{TypeInteger, 1<<32 - 2, ""},

@@ -199,7 +199,8 @@ func filterFor(routers []*Resources) *Filter {
 	var f Filter
 	for _, r := range routers {
 		if r.NoAccept {
-			f.Addresses, f.Services = append(f.Addresses, r.Addresses...), append(f.Services, r.Services...)
+			f.Addresses = append(f.Addresses, r.Addresses...)
+			f.Services = append(f.Services, r.Services...)
 		}
 	}
 	return &f
@@ -210,7 +211,8 @@ func filterFor(routers []*Resources) *Filter {
 func (k *Manager) setFilter(f *Filter, now time.Time) {
 	var err error
 	if text := f.rules(); text != k.filterRules || len(f.Addresses) > 0 && k.options.Kernel.LacksFilter() {
-		if err = k.options.Kernel.SetFilter(f); err == nil {
+		err = k.options.Kernel.SetFilter(f)
+		if err == nil {
 			k.filterRules = text
 		}
 	}

@@ -49,7 +49,8 @@ func TestFilterInterfaceNames(t *testing.T) {
 
 // TestFilterRestrictsClients sends packets through the input hook, where ip_vs would get them after the filter.
 func TestFilterRestrictsClients(t *testing.T) {
-	at, network := netip.MustParseAddrPort, netip.MustParsePrefix
+	at := netip.MustParseAddrPort
+	network := netip.MustParsePrefix
 	filter := &Filter{Addresses: []Address{{Prefix: network("127.0.0.100/32")}}, Services: []Service{
 		{at("127.0.0.100:1"), "udp", false, nil},
 		{at("127.0.0.100:2"), "udp", true, nil}, // before a reload

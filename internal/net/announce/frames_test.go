@@ -22,7 +22,8 @@ func decoded(t *testing.T, frame []byte) gopacket.Packet {
 func TestFrames(t *testing.T) {
 	t.Parallel()
 	mac := net.HardwareAddr{2, 0, 0, 0, 0, 1}
-	four, six := netip.MustParseAddr("192.0.2.100"), netip.MustParseAddr("2001:db8::100")
+	four := netip.MustParseAddr("192.0.2.100")
+	six := netip.MustParseAddr("2001:db8::100")
 
 	p := decoded(t, garp(mac, four))
 	arp, ok := p.Layer(layers.LayerTypeARP).(*layers.ARP)

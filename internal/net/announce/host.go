@@ -67,7 +67,8 @@ func (h *Host) Close() {
 	if h.frames != 0 {
 		unix.Close(h.frames)
 	}
-	h.watcher, h.frames = nil, 0
+	h.watcher = nil
+	h.frames = 0
 }
 
 var errNoInterface = errors.New("there is no such interface")

@@ -20,7 +20,8 @@ func (h *Host) Add(all []Lease) []Result {
 	results := make([]Result, len(all))
 	var requests []request
 	var owners []int // the index in all of each request
-	promoted, own := map[string]bool{}, ownIPv6(there)
+	promoted := map[string]bool{}
+	own := ownIPv6(there)
 	for i, a := range all {
 		a.deprecateBeside(own)
 		more, err := h.prepareAdd(&a, there, promoted)
@@ -134,7 +135,8 @@ func (h *Host) Delete(all []Address) []Result {
 		}
 		link, err := h.link(a.Device)
 		if err == nil {
-			ids, owners = append(ids, a.id(link.Attrs().Index)), append(owners, i)
+			ids = append(ids, a.id(link.Attrs().Index))
+			owners = append(owners, i)
 			name := link.Attrs().Name
 			devices[name] = devices[name] || a.Prefix.Addr().Is4() && ids[len(ids)-1].bits < 32
 		} else if !errors.Is(err, errNoInterface) {
@@ -143,7 +145,8 @@ func (h *Host) Delete(all []Address) []Result {
 	}
 	for j, err := range deleteAddresses(ids, devices) {
 		i := owners[j]
-		if results[i].Changed = err == nil; err != nil && !isGone(err) {
+		results[i].Changed = err == nil
+		if err != nil && !isGone(err) {
 			results[i].Err = fmt.Errorf("delete %s from %s: %w", all[i].Prefix, all[i].Device, err)
 		}
 	}

@@ -77,7 +77,8 @@ func TestNewMAC(t *testing.T) {
 	t.Parallel()
 	links.Within(t, func() {
 		h := new(Host)
-		k, r := NewManager(Options{Kernel: h}), &router{Resources: &Resources{Addresses: []Address{vip}}, alive: true}
+		k := NewManager(Options{Kernel: h})
+		r := &router{Resources: &Resources{Addresses: []Address{vip}}, alive: true}
 		k.addresses.begin()
 		k.want(r)
 		for i, mac := range []byte{1, 1, 2, 2} {
@@ -99,10 +100,12 @@ func TestHostRestoresFilter(t *testing.T) {
 	t.Parallel()
 	links.Within(t, func() {
 		h := new(Host)
-		k, filter := NewManager(Options{Kernel: h, Log: func(text string) { t.Error(text) }}), &Filter{Addresses: []Address{vip}}
+		k := NewManager(Options{Kernel: h, Log: func(text string) { t.Error(text) }})
+		filter := &Filter{Addresses: []Address{vip}}
 		for range 2 {
 			k.setFilter(filter, time.Now())
-			if out, err := exec.Command("nft", "list tables").Output(); err != nil || !strings.Contains(string(out), filterTable) || h.LacksFilter() {
+			out, err := exec.Command("nft", "list tables").Output()
+			if err != nil || !strings.Contains(string(out), filterTable) || h.LacksFilter() {
 				t.Errorf("the table is missing, or seems so: %q, %v", out, err)
 			}
 			if err := h.SetFilter(&Filter{}); err != nil { // behind the Manager's back

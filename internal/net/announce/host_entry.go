@@ -63,10 +63,14 @@ func listAddresses() (map[addressID]entry, error) {
 }
 
 func parseEntry(message []byte) (e entry) {
-	header, attributes := nl.DeserializeIfAddrmsg(message), message[unix.SizeofIfAddrmsg:]
-	e.index, e.bits, e.flags = int(header.Index), int(header.Prefixlen), uint32(header.Flags)
+	header := nl.DeserializeIfAddrmsg(message)
+	attributes := message[unix.SizeofIfAddrmsg:]
+	e.index = int(header.Index)
+	e.bits = int(header.Prefixlen)
+	e.flags = uint32(header.Flags)
 	e.peer, _ = netip.AddrFromSlice(attribute(attributes, unix.IFA_ADDRESS))
-	if e.local, _ = netip.AddrFromSlice(attribute(attributes, unix.IFA_LOCAL)); !e.local.IsValid() {
+	e.local, _ = netip.AddrFromSlice(attribute(attributes, unix.IFA_LOCAL))
+	if !e.local.IsValid() {
 		e.local = e.peer
 	}
 	if b := attribute(attributes, unix.IFA_FLAGS); len(b) == 4 {
@@ -86,7 +90,9 @@ func (id addressID) message(scope int) []byte {
 	if id.local.Is6() {
 		header.Family = unix.AF_INET6
 	}
-	header.Index, header.Prefixlen, header.Scope = uint32(id.index), uint8(id.bits), uint8(scope)
+	header.Index = uint32(id.index)
+	header.Prefixlen = uint8(id.bits)
+	header.Scope = uint8(scope)
 	m := appendAttribute(bytes.Clone(header.Serialize()), unix.IFA_LOCAL, id.local.AsSlice())
 	return appendAttribute(m, unix.IFA_ADDRESS, id.peer.AsSlice())
 }
@@ -146,6 +152,7 @@ func (a *Lease) deprecateBeside(own []netip.Addr) {
 	addr := a.Prefix.Addr()
 	beside := func(x netip.Addr) bool { return x != addr && a.Prefix.Contains(x) }
 	if addr.Is6() && !a.Expires && (a.Prefix.IsSingleIP() || a.Lifetime > 0 && slices.ContainsFunc(own, beside)) {
-		a.Expires, a.Preferred = true, 0
+		a.Expires = true
+		a.Preferred = 0
 	}
 }

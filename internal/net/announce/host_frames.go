@@ -23,7 +23,8 @@ func (h *Host) announce(a *Address) error {
 	if err != nil {
 		return err
 	}
-	mac, addr := link.Attrs().HardwareAddr, a.Prefix.Addr()
+	mac := link.Attrs().HardwareAddr
+	addr := a.Prefix.Addr()
 	if len(mac) != len(broadcast) {
 		return nil // not Ethernet, so no neighbour has a MAC to update
 	}

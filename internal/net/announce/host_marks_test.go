@@ -14,7 +14,8 @@ import (
 
 // TestMarksInFile: where the kernel ignores the mark, a new director still removes what a dead one has left, and nothing else.
 func TestMarksInFile(t *testing.T) {
-	run, attribute := t.TempDir(), ifaProto
+	run := t.TempDir()
+	attribute := ifaProto
 	t.Setenv("DROVER_RUN", run)
 	ifaProto = 999 // which no kernel knows
 	kernelMarks.Store(false)
@@ -41,7 +42,8 @@ func TestMarksInFile(t *testing.T) {
 		id := addressID{2, vip, vip, 32}
 		for created, want := range map[uint32]bool{4711: true, 4712: false} {
 			all := map[addressID]entry{id: {addressID: id, created: created}}
-			if readMarks(all); all[id].marked != want {
+			readMarks(all)
+			if all[id].marked != want {
 				t.Errorf("created at %d: marked is %t", created, !want)
 			}
 		}

@@ -49,7 +49,8 @@ func executeBatch(fd int, requests []request, answers []error) error {
 	var out []byte
 	for i, r := range requests {
 		m := nl.NewNetlinkRequest(r.kind, r.flags|unix.NLM_F_ACK)
-		m.Seq, m.RawData = uint32(i), r.body
+		m.Seq = uint32(i)
+		m.RawData = r.body
 		out = append(out, m.Serialize()...)
 	}
 	if err := unix.Sendto(fd, out, 0, &unix.SockaddrNetlink{Family: unix.AF_NETLINK}); err != nil {

@@ -21,7 +21,8 @@ func (*Host) SetRoutes(remove, add []Route) (removed, added []Result) {
 		var owners []int
 		for i, r := range all {
 			if r.IPv6 == ipv6 {
-				commands, owners = append(commands, r.command(i >= len(remove))), append(owners, i)
+				commands = append(commands, r.command(i >= len(remove)))
+				owners = append(owners, i)
 			}
 		}
 		for j, complaint := range runIP(family, commands) {
@@ -61,9 +62,11 @@ func (r Route) unmarked() Route {
 }
 
 func routeResult(r Route, add bool, complaint string) Result {
-	verb, harmless := "add", []string{"File exists"}
+	verb := "add"
+	harmless := []string{"File exists"}
 	if !add {
-		verb, harmless = "delete", []string{"No such process", "No such file or directory", "Cannot find device", "FIB table does not exist"}
+		verb = "delete"
+		harmless = []string{"No such process", "No such file or directory", "Cannot find device", "FIB table does not exist"}
 	}
 	switch {
 	case complaint == "":
@@ -107,14 +110,16 @@ func runBatch(family string, commands [][]string, complaints []string) (complete
 		script.WriteString(strings.Join(words, " ") + "\n")
 	}
 	out, err := ip(script.String(), family, "-force", "-batch", "-")
-	if exit, exited := errors.AsType[*exec.ExitError](err); err == nil || !exited || exit.ExitCode() != 1 || out == "" {
+	exit, exited := errors.AsType[*exec.ExitError](err)
+	if err == nil || !exited || exit.ExitCode() != 1 || out == "" {
 		return err == nil
 	}
 	complaint := ""
 	for line := range strings.SplitSeq(out, "\n") {
 		var n int
 		if _, err := fmt.Sscanf(line, "Command failed -:%d", &n); err == nil && n >= 1 && n <= len(commands) {
-			complaints[n-1], complaint = cmp.Or(complaint, line), ""
+			complaints[n-1] = cmp.Or(complaint, line)
+			complaint = ""
 		} else {
 			complaint = cmp.Or(complaint, line)
 		}

@@ -52,7 +52,8 @@ func (h *Host) sweepAddresses(keep []Lease, names map[int]string) (expiring map[
 	for id, e := range there {
 		switch permanent, isWanted := wanted[id]; {
 		case e.marked && (!isWanted || permanent != (e.valid == forever*time.Second)):
-			ids, devices[names[id.index]] = append(ids, id), true
+			ids = append(ids, id)
+			devices[names[id.index]] = true
 		case !e.marked && !e.permanent():
 			expiring[id.local] = e.valid
 		}

@@ -13,7 +13,8 @@ var ipvlanFlags = map[string]netlink.IPVlanFlag{
 // newLink returns the interface to create for v.
 func (v *VMAC) newLink(base netlink.Link) netlink.Link {
 	attrs := netlink.NewLinkAttrs()
-	attrs.Name, attrs.ParentIndex = v.Name, base.Attrs().Index
+	attrs.Name = v.Name
+	attrs.ParentIndex = base.Attrs().Index
 	if v.IPVLAN != "" {
 		return &netlink.IPVlan{LinkAttrs: attrs, Mode: netlink.IPVLAN_MODE_L2, Flag: ipvlanFlags[v.IPVLAN]}
 	}

@@ -9,7 +9,8 @@ import (
 func TestNewLink(t *testing.T) {
 	base := &netlink.Dummy{LinkAttrs: netlink.LinkAttrs{Index: 7}}
 	v := VMAC{Name: "v0", MAC: [6]byte{0, 0, 0x5e, 0, 1, 51}}
-	if l := v.newLink(base); l.Type() != "macvlan" || l.Attrs().HardwareAddr.String() != "00:00:5e:00:01:33" || l.Attrs().ParentIndex != 7 {
+	l := v.newLink(base)
+	if l.Type() != "macvlan" || l.Attrs().HardwareAddr.String() != "00:00:5e:00:01:33" || l.Attrs().ParentIndex != 7 {
 		t.Errorf("a VMAC: got %+v", l)
 	}
 	v.IPVLAN = "vepa"

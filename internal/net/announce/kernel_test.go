@@ -81,7 +81,8 @@ func (k *fakeKernel) Close()                          {}
 func (k *fakeKernel) TakeChanges() (lost bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	lost, k.lost = k.lost, false
+	lost = k.lost
+	k.lost = false
 	return lost
 }
 

@@ -73,12 +73,14 @@ func (k *Manager) sinceAdvert(name string, now time.Time) time.Duration {
 
 // addAddresses adds the missing addresses, and registers those with a lifetime for renewal.
 func (k *Manager) addAddresses(items []*item[Lease]) []Result {
-	l, now := &k.leases, time.Now()
+	l := &k.leases
+	now := time.Now()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	results := k.options.Kernel.Add(valuesOf(items))
 	for i, it := range items {
-		a, owner := it.value, it.owners[0]
+		a := it.value
+		owner := it.owners[0]
 		if a.Lifetime == 0 || results[i].Err != nil {
 			continue
 		}
@@ -89,7 +91,9 @@ func (k *Manager) addAddresses(items []*item[Lease]) []Result {
 			l.all[a.Address] = &leaseState{added: now}
 		}
 		x := l.all[a.Address]
-		x.owner, x.lasts, x.lifetime = owner.Name, owner.Lasts, a.Lifetime
+		x.owner = owner.Name
+		x.lasts = owner.Lasts
+		x.lifetime = a.Lifetime
 	}
 	return results
 }

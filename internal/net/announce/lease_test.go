@@ -13,7 +13,9 @@ import (
 // leased returns resources whose addresses expire unless they are renewed.
 func leased() Resources {
 	h := holding()
-	h.Routes, h.Timing, h.Lasts = nil, Timing{Repeat: 1}, 400*time.Millisecond
+	h.Routes = nil
+	h.Timing = Timing{Repeat: 1}
+	h.Lasts = 400 * time.Millisecond
 	return h
 }
 
@@ -67,13 +69,15 @@ func TestTogether(t *testing.T) {
 		come, leave := map[string]bool{}, map[string]bool{}
 		for i := range n {
 			h := holding()
-			h.Name, h.Addresses = fmt.Sprintf("VI_%d", i), nil
+			h.Name = fmt.Sprintf("VI_%d", i)
+			h.Addresses = nil
 			for j := range 3 {
 				h.Addresses = append(h.Addresses, Address{Prefix: netip.PrefixFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(i)}), 32-j), Device: "eth0"})
 			}
 			h.VMACs = []VMAC{{Name: fmt.Sprintf("vrrp.%d", i), Base: "eth0"}}
 			all = append(all, h)
-			come[h.Name], leave[h.Name] = true, false
+			come[h.Name] = true
+			leave[h.Name] = false
 		}
 		k.Set(all)
 		time.Sleep(1500 * time.Millisecond)

@@ -33,7 +33,9 @@ type ledger[T any] struct {
 // ledger.want for each of them, and ledger.end to finish.
 func (l *ledger[T]) begin() {
 	l.stale = slices.Concat(l.stale, l.wanted)
-	l.wanted, l.byKey, l.before = nil, map[any]*item[T]{}, map[any]*item[T]{}
+	l.wanted = nil
+	l.byKey = map[any]*item[T]{}
+	l.before = map[any]*item[T]{}
 	for _, it := range l.stale {
 		l.before[it.key] = it
 	}
@@ -46,12 +48,17 @@ func (l *ledger[T]) want(key any, value T, owner *router, tracked bool) (isNew b
 	if it == nil {
 		it = &item[T]{key: key, value: value}
 		if was := l.before[key]; was != nil && !was.leftover {
-			it.tried, it.placed, it.existed, it.failure = was.tried, was.placed, was.existed, was.failure
+			it.tried = was.tried
+			it.placed = was.placed
+			it.existed = was.existed
+			it.failure = was.failure
 		}
-		l.wanted, l.byKey[key] = append(l.wanted, it), it
+		l.wanted = append(l.wanted, it)
+		l.byKey[key] = it
 	}
 	isNew = !it.tried
-	it.owners, it.tracked = append(it.owners, owner), it.tracked || tracked
+	it.owners = append(it.owners, owner)
+	it.tracked = it.tracked || tracked
 	it.placed = it.placed && !owner.reinstall
 	return isNew
 }
@@ -68,7 +75,8 @@ func (l *ledger[T]) end() {
 	seen := map[any]bool{}
 	l.stale = slices.DeleteFunc(l.stale, func(it *item[T]) bool {
 		drop := l.byKey[it.key] != nil || seen[it.key]
-		seen[it.key], it.tried = true, false
+		seen[it.key] = true
+		it.tried = false
 		return drop
 	})
 	l.before = nil
@@ -98,7 +106,9 @@ func (l *ledger[T]) failing() bool {
 func (l *ledger[T]) added(k *Manager, items []*item[T], results []Result, now time.Time) (changed []*item[T]) {
 	for i, it := range items {
 		r := results[i]
-		it.tried, it.placed, it.existed = true, r.Err == nil, it.existed || r.Err == nil
+		it.tried = true
+		it.placed = r.Err == nil
+		it.existed = it.existed || r.Err == nil
 		k.record(&it.failure, it.owners[0].Name, r.Err, now)
 		if r.Note != "" {
 			k.options.Log(r.Note)

@@ -87,10 +87,12 @@ func (k *Manager) Set(all []Resources) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	before := k.byName
-	k.desired, k.byName = nil, map[string]*desiredState{}
+	k.desired = nil
+	k.byName = map[string]*desiredState{}
 	for _, h := range all {
 		w := &desiredState{Resources: &h, owned: h.Static || before[h.Name] != nil && before[h.Name].owned}
-		k.desired, k.byName[h.Name] = append(k.desired, w), w
+		k.desired = append(k.desired, w)
+		k.byName[h.Name] = w
 	}
 	k.touch()
 }

@@ -200,7 +200,9 @@ func TestManager(t *testing.T) {
 				"2.0 delete 192.0.2.100/32\n2.0 vrrp.51 false\ntold\n2.0 shut \"\"",
 			func(k *Manager, _ *fakeKernel) {
 				h := holding()
-				h.VMACs, h.NoAccept, h.Routes = []VMAC{{Name: "vrrp.51", Base: "eth0"}}, true, nil
+				h.VMACs = []VMAC{{Name: "vrrp.51", Base: "eth0"}}
+				h.NoAccept = true
+				h.Routes = nil
 				k.Set([]Resources{h})
 				wait(1.5)
 				k.SetOwned(map[string]bool{"VI_1": true})
@@ -215,7 +217,8 @@ func TestManager(t *testing.T) {
 			func(k *Manager, _ *fakeKernel) {
 				h := holding()
 				other := Address{Prefix: netip.MustParsePrefix("198.51.100.1/32"), Device: "eth1", Extra: true}
-				h.Addresses, h.Routes = append(h.Addresses, other), nil
+				h.Addresses = append(h.Addresses, other)
+				h.Routes = nil
 				h.Timing = Timing{Repeat: 2, Extra: 4 * time.Second}
 				k.SetRateLimits([]RateLimit{{ARP: 300 * time.Millisecond}, {ARP: 200 * time.Millisecond, Interfaces: []string{"eth1"}}})
 				k.Set([]Resources{h})
@@ -242,7 +245,8 @@ func TestApplied(t *testing.T) {
 			k.SetOwned(map[string]bool{"VI_1": owned})
 			<-k.Applied()
 			kernel.mu.Lock()
-			if has := slices.Contains(slices.Collect(maps.Values(kernel.has)), true); has != owned || time.Since(began) > 0 {
+			has := slices.Contains(slices.Collect(maps.Values(kernel.has)), true)
+			if has != owned || time.Since(began) > 0 {
 				t.Errorf("owned %v: the kernel has %v after %v", owned, kernel.has, time.Since(began))
 			}
 			kernel.mu.Unlock()

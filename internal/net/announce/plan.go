@@ -27,11 +27,14 @@ func (k *Manager) snapshot() (all []desiredState, dirty, forceNotify bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	dirty, forceNotify = k.dirty, k.forceNotify
-	k.dirty, k.forceNotify, k.activeLimits = false, false, k.limits
+	k.dirty = false
+	k.forceNotify = false
+	k.activeLimits = k.limits
 	if dirty {
 		for _, w := range k.desired {
 			all = append(all, *w)
-			w.reannounce, w.resumed = false, false
+			w.reannounce = false
+			w.resumed = false
 		}
 	}
 	return all, dirty, forceNotify
@@ -56,7 +59,8 @@ func (k *Manager) plan(desired []desiredState, now time.Time) (changed bool) {
 		k.routers = append(k.routers, k.planRouter(was, &w, now))
 	}
 	for _, r := range before {
-		r.replaced, changed = true, changed || r.owned && len(r.Addresses) > 0
+		r.replaced = true
+		changed = changed || r.owned && len(r.Addresses) > 0
 	}
 	k.addresses.end()
 	k.vmacs.end()
@@ -67,11 +71,13 @@ func (k *Manager) plan(desired []desiredState, now time.Time) (changed bool) {
 // planRouter records which of a virtual router's resources are wanted on this host, and schedules its announcements. The
 // first argument is the router's previous state, or nil for a new router.
 func (k *Manager) planRouter(was *router, w *desiredState, now time.Time) *router {
-	r, wasOwned := was, was != nil && was.owned
+	r := was
+	wasOwned := was != nil && was.owned
 	if was == nil || was.Resources != w.Resources {
 		r = &router{Resources: w.Resources}
 		if was != nil {
-			r.schedule, was.replaced = was.schedule, true
+			r.schedule = was.schedule
+			was.replaced = true
 		}
 	}
 	r.owned, r.reinstall = w.owned, !wasOwned || r != was || w.resumed

@@ -35,7 +35,8 @@ func (k *Manager) record(f *failure, owner string, err error, now time.Time) {
 		f.Since = now
 	}
 	if text := err.Error(); text != f.Error {
-		f.Owner, f.Error = owner, text
+		f.Owner = owner
+		f.Error = text
 		if owner != "" {
 			text = owner + ": " + text
 		}

@@ -23,11 +23,13 @@ func (k *Manager) reconcile(now time.Time) (next time.Time) {
 	if dirty {
 		before := k.owned()
 		changed = k.plan(desired, now) || changed
-		k.filter, filter = filterFor(k.owned()), filterFor(slices.Concat(before, k.owned()))
+		k.filter = filterFor(k.owned())
+		filter = filterFor(slices.Concat(before, k.owned()))
 	}
 	for _, r := range k.routers {
 		alive := r.owned && k.isAlive(r, now)
-		k.routesDue, r.alive = k.routesDue || alive && !r.alive, alive
+		k.routesDue = k.routesDue || alive && !r.alive
+		r.alive = alive
 	}
 	k.setFilter(filter, now) // covers the addresses that are about to come, and those that have yet to go
 	k.sweep(now)
@@ -63,7 +65,8 @@ func (k *Manager) sweep(now time.Time) {
 	}
 	expiring, err := k.options.Kernel.Sweep(valuesOf(k.addresses.wanted), valuesOf(k.vmacs.wanted))
 	k.record(&k.sweepFailure, "", err, now)
-	k.swept, k.routesDue = err == nil, true
+	k.swept = err == nil
+	k.routesDue = true
 	for _, it := range k.routes.wanted {
 		it.placed = false
 	}
@@ -153,7 +156,8 @@ func (k *Manager) reconcileRoutes(now time.Time) {
 	if !k.routesDue && (!k.routes.failing() || now.Sub(k.routesTried) < reconcileInterval/2) {
 		return
 	}
-	k.routesDue, k.routesTried = false, now
+	k.routesDue = false
+	k.routesTried = now
 	due := k.routes.due()
 	if len(due)+len(k.routes.stale) == 0 {
 		return

@@ -25,7 +25,8 @@ type Address struct {
 
 // key returns the address without the fields that the kernel doesn't see, for comparisons.
 func (a Address) key() Address {
-	a.Extra, a.NoTrack = false, false
+	a.Extra = false
+	a.NoTrack = false
 	return a
 }
 

@@ -116,7 +116,8 @@ func (k *Manager) announceNow(h *router, t *announcement, now time.Time) (more b
 		}
 		err := k.options.Kernel.Announce(a)
 		if errors.Is(err, errQueueFull) && t.waits < maxQueueWaits {
-			t.at, t.waits = now.Add(time.Millisecond), t.waits+1
+			t.at = now.Add(time.Millisecond)
+			t.waits = t.waits + 1
 			return true
 		}
 		failed = cmp.Or(failed, err)
@@ -134,12 +135,14 @@ func (k *Manager) reserveSlot(a *Address, now time.Time) time.Time {
 		if len(p.Interfaces) == 0 {
 			limit = p
 		} else if slices.Contains(p.Interfaces, a.Device) {
-			limit, name = p, "group of "+p.Interfaces[0]
+			limit = p
+			name = "group of " + p.Interfaces[0]
 		}
 	}
 	gap := limit.ARP
 	if a.Prefix.Addr().Is6() {
-		gap, name = limit.NA, name+" of IPv6"
+		gap = limit.NA
+		name = name + " of IPv6"
 	}
 	if gap <= 0 {
 		return now

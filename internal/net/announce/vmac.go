@@ -41,11 +41,14 @@ func isVMAC(link netlink.Link) bool {
 
 // SetVMACs deletes the VMAC interfaces in the first list, and sets up those in the second. It returns a result for each.
 func (h *Host) SetVMACs(remove, add []VMAC) (removed, added []Result) {
-	remove, add = h.withRealBases(remove), h.withRealBases(add)
-	removed, added = h.deleteVMACs(remove), make([]Result, len(add))
+	remove = h.withRealBases(remove)
+	add = h.withRealBases(add)
+	removed = h.deleteVMACs(remove)
+	added = make([]Result, len(add))
 	for i := range add {
 		v := &add[i]
-		if added[i] = h.ensureVMAC(v); added[i].Err != nil {
+		added[i] = h.ensureVMAC(v)
+		if added[i].Err != nil {
 			added[i].Err = fmt.Errorf("set up the VMAC %s on %s: %w", v.Name, v.Base, added[i].Err)
 		}
 	}
@@ -80,7 +83,8 @@ func (h *Host) ensureVMAC(v *VMAC) (r Result) {
 		h.adopt(v, link)
 		if !isUsable(link, base) {
 			h.forget(v.Name)
-			if err = netlink.LinkDel(link); err == nil {
+			err = netlink.LinkDel(link)
+			if err == nil {
 				err = errNoInterface
 			}
 		}
@@ -144,7 +148,8 @@ func (h *Host) deleteVMACs(all []VMAC) []Result {
 		for i := at; i < min(at+maxDeletions, len(all)); i++ {
 			v := &all[i]
 			done := func(err error) {
-				if results[i].Changed = err == nil; err != nil && !isGone(err) && !errors.Is(err, errNoInterface) {
+				results[i].Changed = err == nil
+				if err != nil && !isGone(err) && !errors.Is(err, errNoInterface) {
 					results[i].Err = fmt.Errorf("delete the VMAC %s: %w", v.Name, err)
 				}
 			}

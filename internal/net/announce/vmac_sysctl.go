@@ -32,10 +32,12 @@ const (
 // VMAC's alias.
 func (h *Host) adopt(v *VMAC, link netlink.Link) {
 	if h.bases == nil {
-		h.bases, h.parents = map[string]string{}, map[string]string{}
+		h.bases = map[string]string{}
+		h.parents = map[string]string{}
 	}
 	h.bases[v.Name] = v.Base
-	if old, ok := strings.CutPrefix(link.Attrs().Alias, aliasPrefix); ok && h.parents[v.Base] == "" && v.Base != "" {
+	old, ok := strings.CutPrefix(link.Attrs().Alias, aliasPrefix)
+	if ok && h.parents[v.Base] == "" && v.Base != "" {
 		h.parents[v.Base] = old
 	}
 }
@@ -153,7 +155,8 @@ func (h *Host) restoreParents(next []VMAC) error {
 				err = errors.Join(err, e)
 			}
 		}
-		if failed = append(failed, err); err == nil {
+		failed = append(failed, err)
+		if err == nil {
 			delete(h.parents, base)
 		}
 	}

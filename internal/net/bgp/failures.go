@@ -15,14 +15,17 @@ func (f failures) WithAttrs([]slog.Attr) slog.Handler     { return f }
 func (f failures) WithGroup(string) slog.Handler          { return f }
 
 func (f failures) Handle(_ context.Context, r slog.Record) error { //nolint:gocritic // the interface takes a value
-	s, reason := f.session, ""
+	s := f.session
+	reason := ""
 	switch r.Message {
 	case "failed to connect":
 		reason = s.settings.explainDial(valueOf(&r, "Error"))
 	case "outgoing connection IO error":
 		reason = "the router closes the connection: it may not know this director"
 	case "sent notification": // RFC 4271, Section 4.5
-		switch code, subcode := valueOf(&r, "Code"), valueOf(&r, "Subcode"); {
+		code := valueOf(&r, "Code")
+		subcode := valueOf(&r, "Subcode")
+		switch {
 		case code == "2" && subcode == "2":
 			reason = "the router has another AS number"
 		case code == "2":

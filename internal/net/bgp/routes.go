@@ -89,9 +89,11 @@ func (s *Session) awaitEstablished() error {
 }
 
 func (s *Settings) pathOf(addr netip.Addr, a Attributes) ([]*apiutil.Path, error) {
-	family, hop := wire.RF_IPv6_UC, netip.IPv6Unspecified()
+	family := wire.RF_IPv6_UC
+	hop := netip.IPv6Unspecified()
 	if addr.Is4() {
-		family, hop = wire.RF_IPv4_UC, netip.IPv4Unspecified()
+		family = wire.RF_IPv4_UC
+		hop = netip.IPv4Unspecified()
 	}
 	if a.NextHop.IsValid() {
 		hop = a.NextHop
@@ -100,7 +102,8 @@ func (s *Settings) pathOf(addr netip.Addr, a Attributes) ([]*apiutil.Path, error
 	reach, badHop := wire.NewPathAttributeMpReachNLRI(family, []wire.PathNLRI{{NLRI: prefix}}, hop) // GoBGP makes it NEXT_HOP for IPv4
 	attributes := []wire.PathAttributeInterface{wire.NewPathAttributeOrigin(wire.BGP_ORIGIN_ATTR_TYPE_IGP), reach}
 	if a.LastResort {
-		a.Communities, attributes = slices.Concat(a.Communities, []uint32{gracefulShutdown}), append(attributes, s.demotion())
+		a.Communities = slices.Concat(a.Communities, []uint32{gracefulShutdown})
+		attributes = append(attributes, s.demotion())
 	}
 	if len(a.Communities) > 0 {
 		attributes = append(attributes, wire.NewPathAttributeCommunities(a.Communities))

@@ -118,7 +118,9 @@ func families(capabilities []wire.ParameterCapabilityInterface) (ipv4, ipv6 bool
 	named := false
 	for _, c := range capabilities {
 		if multi, ok := c.(*wire.CapMultiProtocol); ok {
-			named, ipv4, ipv6 = true, ipv4 || multi.CapValue == wire.RF_IPv4_UC, ipv6 || multi.CapValue == wire.RF_IPv6_UC
+			named = true
+			ipv4 = ipv4 || multi.CapValue == wire.RF_IPv4_UC
+			ipv6 = ipv6 || multi.CapValue == wire.RF_IPv6_UC
 		}
 	}
 	return ipv4 || !named, ipv6

@@ -38,7 +38,8 @@ func (s *Settings) peer() *api.Peer {
 		retrySeconds    = 2 // GoBGP's least
 		deferralSeconds = 2 // how long a restart waits for the router's routes, which we don't need
 	)
-	hold, graceful := uint64(s.HoldTime.Seconds()), s.GracefulRestart > 0
+	hold := uint64(s.HoldTime.Seconds())
+	graceful := s.GracefulRestart > 0
 	p := &api.Peer{
 		Conf:         &api.PeerConf{NeighborAddress: s.Neighbor.Addr().String(), PeerAsn: s.RemoteAS, AuthPassword: s.Password},
 		Timers:       &api.Timers{Config: &api.TimersConfig{ConnectRetry: retrySeconds, HoldTime: hold, KeepaliveInterval: hold / 3}},

@@ -76,7 +76,8 @@ func (s *WorkerSession) follow(changed func()) {
 			state = State{Reason: err.Error()}
 		}
 		s.state.Store(&state)
-		if changed(); err != nil {
+		changed()
+		if err != nil {
 			s.process.Close()
 			return
 		}
@@ -94,7 +95,8 @@ func (s *WorkerSession) Announce(routes map[netip.Addr]Attributes) error {
 	ctx, cancel := context.WithTimeout(context.Background(), s.timeout)
 	defer cancel()
 	_, err := announce.Call(ctx, s.process, routes)
-	s.routes, s.synced = maps.Clone(routes), err == nil
+	s.routes = maps.Clone(routes)
+	s.synced = err == nil
 	return err
 }
 

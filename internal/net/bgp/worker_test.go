@@ -33,7 +33,8 @@ func TestDeadWorkerIsDown(t *testing.T) {
 	s, err := OpenInWorker(settings, func() { events <- struct{}{} })
 	check(err)
 	defer s.Close(false)
-	deadline, received := time.Now().Add(time.Minute), make(chan error, 1)
+	deadline := time.Now().Add(time.Minute)
+	received := make(chan error, 1)
 	await := func(holds func(State) bool) {
 		t.Helper()
 		for !holds(s.State()) {

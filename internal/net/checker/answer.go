@@ -139,7 +139,8 @@ func readChunks(r io.Reader) (b body, whole bool) {
 	raw, text := newForm(), newForm()
 	stream := bufio.NewReader(io.TeeReader(io.LimitReader(r, maxBody), raw))
 	_, err := io.Copy(text, httputil.NewChunkedReader(stream))
-	if whole = err == nil; whole {
+	whole = err == nil
+	if whole {
 		for line := "-"; strings.TrimRight(line, "\r\n") != "" && err == nil; { // trailers
 			line, err = stream.ReadString('\n')
 		}

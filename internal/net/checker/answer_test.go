@@ -65,7 +65,8 @@ func TestWrongLength(t *testing.T) {
 				if c.note != "" {
 					want.Note = "/: " + c.note
 				}
-				got.At, got.Took = want.At, want.Took
+				got.At = want.At
+				got.Took = want.Took
 				if diff := cmp.Diff(want, got); diff != "" {
 					t.Errorf("%+v (-want +got):\n%s", u, diff)
 				}

@@ -51,7 +51,8 @@ func readRows(rows *sql.Rows) (answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	values, targets := make([][]byte, len(columns)), make([]any, len(columns))
+	values := make([][]byte, len(columns))
+	targets := make([]any, len(columns))
 	for i := range values {
 		targets[i] = &values[i]
 	}
@@ -85,7 +86,8 @@ func (t *table) add(values [][]byte) {
 	if t.full() || len(values) == 0 {
 		return
 	}
-	if t.rows++; t.rows == 1 {
+	t.rows++
+	if t.rows == 1 {
 		t.first = string(values[0])
 	} else {
 		t.text = append(t.text, '\n')
@@ -104,9 +106,14 @@ func openMySQL(c *Check) (*sql.DB, error) {
 		return nil, err
 	}
 	config := mysql.NewConfig()
-	config.User, config.Passwd, config.DBName = d.User, password, d.Database
-	config.Net, config.Addr = "tcp", c.Addr.String()
-	config.Timeout, config.ReadTimeout, config.WriteTimeout = c.Timing.Timeout, c.Timing.Timeout, c.Timing.Timeout
+	config.User = d.User
+	config.Passwd = password
+	config.DBName = d.Database
+	config.Net = "tcp"
+	config.Addr = c.Addr.String()
+	config.Timeout = c.Timing.Timeout
+	config.ReadTimeout = c.Timing.Timeout
+	config.WriteTimeout = c.Timing.Timeout
 	config.Logger = &mysql.NopLogger{}
 	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		conn, err := c.dial(ctx, "tcp")
@@ -137,16 +144,21 @@ func queryPostgreSQL(ctx context.Context, c *Check) (answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	config.Host, config.Port = c.Addr.Addr().String(), c.Addr.Port()
-	config.User, config.Password, config.Database = d.User, d.Password, d.Database
+	config.Host = c.Addr.Addr().String()
+	config.Port = c.Addr.Port()
+	config.User = d.User
+	config.Password = d.Password
+	config.Database = d.Database
 	if config.User == "" {
 		config.User = "postgres"
 	}
-	config.TLSConfig, config.Fallbacks = nil, nil
+	config.TLSConfig = nil
+	config.Fallbacks = nil
 	if d.TLS {
 		config.TLSConfig = (*TLS)(nil).config("")
 	}
-	config.ConnectTimeout, config.MaxProtocolMessageBodyLen = c.Timing.Timeout, maxRow
+	config.ConnectTimeout = c.Timing.Timeout
+	config.MaxProtocolMessageBodyLen = maxRow
 	config.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) { return c.dial(ctx, "tcp") }
 	config.LookupFunc = func(context.Context, string) ([]string, error) { return []string{c.Addr.Addr().String()}, nil }
 	ctx, cancel := context.WithTimeout(ctx, 3*c.Timing.Timeout)

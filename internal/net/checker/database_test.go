@@ -39,7 +39,8 @@ func daemon(t *testing.T, program string, args ...string) {
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
 	must.NoError(t, err)
 	cmd := exec.Command(program, args...)
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	must.NoError(t, cmd.Start())
 	t.Cleanup(func() {
 		_ = cmd.Process.Signal(unix.SIGTERM)
@@ -58,7 +59,8 @@ func awaitResult(t *testing.T, c Check, want string) {
 	t.Helper()
 	var got string
 	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
-		if got = probeOnce(t, c); got == want {
+		got = probeOnce(t, c)
+		if got == want {
 			return
 		}
 	}

@@ -63,7 +63,8 @@ func (a *dialogProber) converse(ctx context.Context) (answer, error) {
 	}
 	dialog, ok := dialogs[d.Protocol]
 	if d.Protocol == "simple" {
-		dialog, ok = a.simpleDialog, true
+		dialog = a.simpleDialog
+		ok = true
 	}
 	if !ok {
 		return nil, errors.New("no such protocol: " + d.Protocol)
@@ -128,10 +129,13 @@ func (a *dialogProber) simpleDialog(d *Dialog, r *bufio.Reader, w io.Writer) (an
 	if err != nil {
 		return nil, err
 	}
-	text, size, deadline := make([]byte, maxSimple), 0, time.Now().Add(a.check.Timing.Timeout)
+	text := make([]byte, maxSimple)
+	size := 0
+	deadline := time.Now().Add(a.check.Timing.Timeout)
 	for {
 		n, err := r.Read(text[size:])
-		if size += n; size == 0 && err != nil {
+		size += n
+		if size == 0 && err != nil {
 			return nil, err
 		}
 		if err != nil || size == len(text) || wanted.Match(text[:size]) || time.Now().After(deadline) {

@@ -18,7 +18,8 @@ func TestDNS(t *testing.T) {
 			if m.Questions[0].Name.String() != "example.com." || m.Questions[0].Type != dnsmessage.TypeMX {
 				code = dnsmessage.RCodeRefused
 			}
-			m.Response, m.RCode = true, code
+			m.Response = true
+			m.RCode = code
 			reply, _ := m.Pack()
 			return reply
 		}

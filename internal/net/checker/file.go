@@ -20,7 +20,8 @@ func (a *fileProber) note() string { return a.doubt }
 func (a *fileProber) probe(context.Context) (weight int, sets bool, err error) {
 	f := a.check.File
 	value, err := trackfile.Read(f.Path)
-	if a.doubt = value.Doubt; err != nil {
+	a.doubt = value.Doubt
+	if err != nil {
 		return 0, false, err
 	}
 	weight, err = f.weigh(value.Number)

@@ -36,7 +36,8 @@ type checkID struct {
 
 func (c *Check) id() checkID {
 	used := Check{Kind: c.Kind, Timing: Timing{Timeout: c.Timeout}, Endpoint: c.Endpoint, Misc: c.Misc}
-	used.Addr, used.ProxyHeader = netip.AddrPort{}, false
+	used.Addr = netip.AddrPort{}
+	used.ProxyHeader = false
 	return checkID{used.Key(), c.Addr}
 }
 

@@ -160,7 +160,8 @@ func (c *Check) request(u *URL) string {
 	case HTTP10K:
 		connection = "Connection: keep-alive\r\n"
 	case HTTP11K:
-		version, connection = "1.1", "Connection: keep-alive\r\n"
+		version = "1.1"
+		connection = "Connection: keep-alive\r\n"
 	}
 	host := c.virtualHost(u)
 	if host == "" && c.Socket != "" {

@@ -75,11 +75,17 @@ func TestHTTP(t *testing.T) {
 		{"nothing at all", raw(""), "the server has closed the connection"},
 		{"an endless head", raw("HTTP/1.0 200 OK\r\n" + strings.Repeat("A: b\r\n", 20000)), "the answer's head is longer than 65536 bytes"},
 		{"a server that says nothing", with(get(URL{Path: "/"}), func(c *Check) {
-			c.Endpoint, c.Timing.Timeout = endpointOf(serveTCP(t, silent)), 50*time.Millisecond
+			c.Endpoint = endpointOf(serveTCP(t, silent))
+			c.Timing.Timeout = 50 * time.Millisecond
 		}), "no answer in 50ms"},
-		{"TLS", with(get(URL{Path: "/"}), func(c *Check) { c.Kind, c.Endpoint = KindSSL, endpointOf(secure.Listener) }), "ok"},
+		{"TLS", with(get(URL{Path: "/"}), func(c *Check) {
+			c.Kind = KindSSL
+			c.Endpoint = endpointOf(secure.Listener)
+		}), "ok"},
 		{"TLS with another authority", with(get(URL{Path: "/"}), func(c *Check) {
-			c.Kind, c.Endpoint, c.HTTP.TLS = KindSSL, endpointOf(secure.Listener), &TLS{CA: []byte("none")}
+			c.Kind = KindSSL
+			c.Endpoint = endpointOf(secure.Listener)
+			c.HTTP.TLS = &TLS{CA: []byte("none")}
 		}), "TLS handshake: x509: certificate signed by unknown authority"},
 		{"TLS to a server without", with(get(URL{Path: "/"}), func(c *Check) { c.Kind = KindSSL }), "TLS handshake: tls: first record does not look like a TLS handshake"},
 	} {
@@ -118,7 +124,8 @@ func TestURLs(t *testing.T) {
 		{"/a", "/b /c /a", "/a: HTTP status 404, expected 200-299"},
 		{"", "/a /b /c", ""},
 	} {
-		asked, bad = nil, step.bad
+		asked = nil
+		bad = step.bad
 		r := runProbe(t.Context(), a)
 		if got := strings.Join(asked, " "); got != step.want || r.Reason != step.reason {
 			t.Errorf("asked %s: %s; want %s: %s", got, r.Reason, step.want, step.reason)

@@ -71,7 +71,8 @@ func berValue(r *bufio.Reader, tag byte) ([]byte, error) {
 			if err != nil {
 				return nil, err
 			}
-			if n = n<<8 | int(b); n > 64<<10 {
+			n = n<<8 | int(b)
+			if n > 64<<10 {
 				break
 			}
 		}

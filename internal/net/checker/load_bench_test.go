@@ -93,9 +93,11 @@ func TestBenchChecks(t *testing.T) {
 	time.Sleep(3 * time.Second)
 	slots := map[time.Duration]int{}
 	seen := map[Key]time.Time{}
-	begin, cpu := time.Now(), cpuTime(t)
+	begin := time.Now()
+	cpu := cpuTime(t)
 	time.Sleep(benchTime)
-	used, wall := cpuTime(t)-cpu, time.Since(begin)
+	used := cpuTime(t) - cpu
+	wall := time.Since(begin)
 	for key, s := range r.States() {
 		seen[key] = s.Last.At
 		slots[s.Last.At.Sub(begin)/(10*time.Millisecond)]++

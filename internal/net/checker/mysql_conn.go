@@ -31,7 +31,8 @@ func (m *mysqlConn) Write(p []byte) (int, error) {
 func (m *mysqlConn) setGreeted(yes bool) (was bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	was, m.greeted = m.greeted, yes
+	was = m.greeted
+	m.greeted = yes
 	return was
 }
 

@@ -23,7 +23,8 @@ type mariaDB struct {
 // startMariaDB starts a server with the given options. before is an optional command that wraps it.
 func startMariaDB(t *testing.T, before []string, options ...string) *mariaDB {
 	t.Helper()
-	folder, port := t.TempDir(), freePort(t)
+	folder := t.TempDir()
+	port := freePort(t)
 	for _, at := range []string{folder, filepath.Dir(folder)} {
 		must.NoError(t, os.Chmod(at, 0o777))
 	}
@@ -55,7 +56,8 @@ func (s *mariaDB) sql(t *testing.T, text string) string {
 func withHosts(t *testing.T, names string) []string {
 	t.Helper()
 	folder := t.TempDir()
-	hosts, order := filepath.Join(folder, "hosts"), filepath.Join(folder, "nsswitch.conf")
+	hosts := filepath.Join(folder, "hosts")
+	order := filepath.Join(folder, "nsswitch.conf")
 	for path, text := range map[string]string{hosts: names, order: "hosts: files\npasswd: files\ngroup: files\n"} {
 		must.NoError(t, os.WriteFile(path, []byte(text), 0o644))
 	}

@@ -19,11 +19,14 @@ type pingProber struct {
 }
 
 func (a *pingProber) probe(ctx context.Context) (int, bool, error) {
-	network, protocol := "ip4:icmp", 1
+	network := "ip4:icmp"
+	protocol := 1
 	var request, reply icmp.Type = ipv4.ICMPTypeEcho, ipv4.ICMPTypeEchoReply
 	if a.check.Addr.Addr().Is6() {
-		network, protocol = "ip6:ipv6-icmp", 58
-		request, reply = ipv6.ICMPTypeEchoRequest, ipv6.ICMPTypeEchoReply
+		network = "ip6:ipv6-icmp"
+		protocol = 58
+		request = ipv6.ICMPTypeEchoRequest
+		reply = ipv6.ICMPTypeEchoReply
 	}
 	bind, err := a.check.source()
 	if err != nil {
@@ -68,7 +71,8 @@ func (a *pingProber) await(conn *net.IPConn, protocol int, reply icmp.Type, echo
 		if err != nil {
 			continue
 		}
-		if got, ok := message.Body.(*icmp.Echo); ok && message.Type == reply && got.ID == echo.ID && got.Seq == echo.Seq {
+		got, ok := message.Body.(*icmp.Echo)
+		if ok && message.Type == reply && got.ID == echo.ID && got.Seq == echo.Seq {
 			return nil
 		}
 		if _, ok := message.Body.(*icmp.DstUnreach); ok {

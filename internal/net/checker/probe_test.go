@@ -34,7 +34,8 @@ func probeOnce(t *testing.T, c Check) string {
 func probeSilent(t *testing.T, c Check, want string) {
 	t.Helper()
 	for c.Timing.Timeout = 50 * time.Millisecond; ; c.Timing.Timeout *= 2 {
-		got, timeout := probeOnce(t, c), c.Timing.Timeout.String()
+		got := probeOnce(t, c)
+		timeout := c.Timing.Timeout.String()
 		if got == strings.ReplaceAll(want, "TIMEOUT", timeout) {
 			return
 		}

@@ -90,7 +90,8 @@ func (q *QuickProbe) begin() (time.Duration, bool) {
 func (q *QuickProbe) end(outcome Outcome, reason string, took time.Duration) (changed bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if changed = q.state.end(outcome, took); changed {
+	changed = q.state.end(outcome, took)
+	if changed {
 		q.reason = reason
 	}
 	q.running = false

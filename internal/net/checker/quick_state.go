@@ -59,7 +59,8 @@ func (s *quickState) due() (time.Time, bool) {
 // begin notes that a probe starts, and returns its timeout.
 func (s *quickState) begin(now time.Time) time.Duration {
 	s.judging = s.trusted && s.failure == "" && (s.reported || s.silent)
-	s.began, s.reported = now, false
+	s.began = now
+	s.reported = false
 	if !s.judging {
 		return max(longTimeout, 2*s.trip)
 	}
@@ -68,12 +69,15 @@ func (s *quickState) begin(now time.Time) time.Duration {
 
 // end applies the outcome of the probe that began last, and reports whether failure has changed.
 func (s *quickState) end(o Outcome, took time.Duration) bool {
-	was, second := s.failure, s.silent
+	was := s.failure
+	second := s.silent
 	s.silent = false
 	switch {
 	case o == Accepted:
-		s.trusted, s.failure = true, ""
-		if took = max(took, 1); s.trip == 0 || took < s.trip {
+		s.trusted = true
+		s.failure = ""
+		took = max(took, 1)
+		if s.trip == 0 || took < s.trip {
 			s.trip = took
 		}
 	case o == Inconclusive:

@@ -67,7 +67,8 @@ func TestQuickProbe(t *testing.T) {
 					got []string
 					q   *QuickProbe
 				)
-				start, answers := time.Now(), row.answers
+				start := time.Now()
+				answers := row.answers
 				note := func(what any) { got = append(got, fmt.Sprintf("%v %v", time.Since(start), what)) }
 				mu.Lock()
 				q = NewQuickProbe(Endpoint{}, !row.untrusted, func(_ context.Context, _ Endpoint, timeout time.Duration) (Outcome, string) {
@@ -75,7 +76,8 @@ func TestQuickProbe(t *testing.T) {
 					note(timeout)
 					o := Accepted
 					if len(answers) > 0 {
-						o, answers = answers[0], answers[1:]
+						o = answers[0]
+						answers = answers[1:]
 					}
 					mu.Unlock()
 					time.Sleep(map[Outcome]time.Duration{Silent: timeout, Accepted: row.trip}[o])
@@ -124,7 +126,8 @@ func TestQuickConnect(t *testing.T) {
 	to := Endpoint{Addr: l.Addr().(*net.TCPAddr).AddrPort()}
 	wants := func(timeout time.Duration, want string) {
 		t.Helper()
-		outcome, why := Inconclusive, ""
+		outcome := Inconclusive
+		why := ""
 		for deadline := time.Now().Add(time.Minute); outcome == Inconclusive && time.Now().Before(deadline); {
 			outcome, why = r.Connect(t.Context(), to, timeout)
 		}

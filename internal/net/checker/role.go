@@ -96,7 +96,8 @@ const errTooManyConnections = 1040
 // one is configured, because a full server is still the primary or a replica.
 func (a *roleProber) connect(ctx context.Context) error {
 	err := a.login(ctx, a.check)
-	if e, ok := errors.AsType[*mysql.MySQLError](err); !ok || e.Number != errTooManyConnections || a.member.AdminPort == 0 {
+	e, ok := errors.AsType[*mysql.MySQLError](err)
+	if !ok || e.Number != errTooManyConnections || a.member.AdminPort == 0 {
 		return err
 	}
 	a.disconnect()
@@ -109,7 +110,8 @@ func (a *roleProber) connect(ctx context.Context) error {
 }
 
 func (a *roleProber) login(ctx context.Context, c *Check) (err error) {
-	if a.db, err = openMySQL(c); err == nil {
+	a.db, err = openMySQL(c)
+	if err == nil {
 		_, err = a.db.ExecContext(ctx, "SET autocommit=1")
 	}
 	return err
@@ -131,7 +133,8 @@ func (a *roleProber) sample(ctx context.Context, serving bool) (s roleSample, er
 	case format > 1:
 		err = errors.New("a newer Drover manages this server: upgrade the director")
 	case !a.member.Writer:
-		if err = a.sampleReplication(ctx, &s); err == nil && s.isReplica {
+		err = a.sampleReplication(ctx, &s)
+		if err == nil && s.isReplica {
 			err = a.sampleVerified(ctx, &s)
 		}
 	case s.writable && !s.canCommit && !serving:
@@ -170,7 +173,8 @@ func (a *roleProber) sampleReplication(ctx context.Context, s *roleSample) error
 	if status["Slave_IO_Running"] == "Yes" && status["Slave_SQL_Running"] == "Yes" {
 		id, _ := strconv.ParseUint(status["Master_Server_Id"], 10, 32)
 		seconds, _ := strconv.Atoi(status["Seconds_Behind_Master"])
-		s.sourceID, s.behind = uint32(id), time.Duration(seconds)*time.Second
+		s.sourceID = uint32(id)
+		s.behind = time.Duration(seconds) * time.Second
 	}
 	return nil
 }

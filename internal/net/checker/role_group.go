@@ -81,13 +81,15 @@ func (g *roleGroups) record(m *roleMember, s roleSample, err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	defer m.markProbed()
-	if m.err = err; err != nil {
+	m.err = err
+	if err != nil {
 		return
 	}
 	if s.heartbeat != m.heartbeat {
 		m.beatAt = time.Now()
 	}
-	m.roleSample, m.stalled = s, time.Since(m.beatAt) > stalledAfter
+	m.roleSample = s
+	m.stalled = time.Since(m.beatAt) > stalledAfter
 	for _, peer := range g.peers(m) {
 		if peer.Writer && peer.serving && peer.epoch > 0 && peer.epoch < s.epoch && peer.id != s.primaryID {
 			peer.cancel()
@@ -200,7 +202,8 @@ func (m *roleMember) asReader(peers []*roleMember, draining []netip.Addr) error 
 		}
 	}
 	if m == primary {
-		if m.fresh = false; slices.ContainsFunc(peers, func(p *roleMember) bool { return p.fresh && !slices.Contains(draining, p.address) }) {
+		m.fresh = false
+		if slices.ContainsFunc(peers, func(p *roleMember) bool { return p.fresh && !slices.Contains(draining, p.address) }) {
 			return wrongRole(replicaReads)
 		}
 		return nil

@@ -53,10 +53,14 @@ func (h *hold) update(now time.Time, epoch uint64, asked bool) bool {
 	if h.active {
 		h.spent += now.Sub(h.last)
 	} else if asked && (epoch != h.epoch || now.Sub(h.period) >= holdPeriod) {
-		h.epoch, h.period, h.spent = epoch, now, 0
+		h.epoch = epoch
+		h.period = now
+		h.spent = 0
 	}
 	was := h.active
-	if h.last, h.active = now, asked && h.spent < holdBudget; !h.active || !was {
+	h.last = now
+	h.active = asked && h.spent < holdBudget
+	if !h.active || !was {
 		h.confirmed.Store(false)
 	}
 	return h.active

@@ -12,7 +12,8 @@ func TestHoldIsBounded(t *testing.T) {
 		"with breaks":     func(second int) bool { return second%5 != 4 },
 	} {
 		var h hold
-		begin, held := time.Now(), 0
+		begin := time.Now()
+		held := 0
 		for second := range 120 {
 			if h.update(begin.Add(time.Duration(second)*time.Second), 1, asks(second)) {
 				held++

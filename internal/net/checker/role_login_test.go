@@ -23,7 +23,8 @@ func TestTheRoleAccountNeverAsksForAServersKey(t *testing.T) {
 		go func() {
 			defer close(asked)
 			conn, err := l.Accept()
-			if l.Close(); err != nil {
+			l.Close()
+			if err != nil {
 				return
 			}
 			defer conn.Close()
@@ -37,7 +38,8 @@ func TestTheRoleAccountNeverAsksForAServersKey(t *testing.T) {
 			asked <- len(next) > 0
 		}()
 		c := &Check{Dialog: &Dialog{User: user, Password: "secret", Role: &Role{}}}
-		c.Addr, c.Timing.Timeout = netip.MustParseAddrPort(l.Addr().String()), time.Minute
+		c.Addr = netip.MustParseAddrPort(l.Addr().String())
+		c.Timing.Timeout = time.Minute
 		db, err := openMySQL(c)
 		must.NoError(t, err)
 		if err, got := db.PingContext(t.Context()), <-asked; err == nil || got != want {

@@ -55,7 +55,8 @@ func TestRoles(t *testing.T) {
 			}
 			g.record(members[s.server], s.says, err)
 			err = g.judge(members[s.server])
-			if g.setServing(members[s.server], err == nil); (err == nil) != s.serves {
+			g.setServing(members[s.server], err == nil)
+			if (err == nil) != s.serves {
 				t.Errorf("writer %t, %s: the verdict is %v", writer, s.name, err)
 			}
 		}
@@ -88,8 +89,11 @@ func TestDifferingReplicaTakesNoReads(t *testing.T) {
 
 func TestPrimaryRelievesDrainingReplica(t *testing.T) {
 	var r Runner
-	g, role, address := &r.roles, &Role{MaxLag: time.Second}, netip.MustParseAddr("192.0.2.12")
-	primary, replica := g.join(role, address.Prev(), false), g.join(role, address, true)
+	g := &r.roles
+	role := &Role{MaxLag: time.Second}
+	address := netip.MustParseAddr("192.0.2.12")
+	primary := g.join(role, address.Prev(), false)
+	replica := g.join(role, address, true)
 	g.record(primary, roleSample{id: 1, primaryID: 1, epoch: 1, writable: true, canCommit: true}, nil)
 	g.record(replica, roleSample{id: 2, primaryID: 1, epoch: 1, isReplica: true, sourceID: 1}, nil)
 	for _, draining := range [][]netip.Addr{nil, {address}, nil} {
@@ -105,8 +109,10 @@ func TestPrimaryRelievesDrainingReplica(t *testing.T) {
 
 func TestPrimaryRelievesDisabledReplicas(t *testing.T) {
 	var r Runner
-	g, role := &r.roles, &Role{MaxLag: time.Second, Group: "shop"}
-	db2, db3 := netip.MustParseAddr("192.0.2.12"), netip.MustParseAddr("192.0.2.13")
+	g := &r.roles
+	role := &Role{MaxLag: time.Second, Group: "shop"}
+	db2 := netip.MustParseAddr("192.0.2.12")
+	db3 := netip.MustParseAddr("192.0.2.13")
 	primary := g.join(role, db2.Prev(), false)
 	g.record(primary, roleSample{id: 1, primaryID: 1, epoch: 1, writable: true, canCommit: true}, nil)
 	for id, address := range map[uint32]netip.Addr{2: db2, 3: db3} {

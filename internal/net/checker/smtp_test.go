@@ -18,7 +18,8 @@ func TestSMTP(t *testing.T) {
 		{"one that refuses HELO", serveLines(t, "220 hello\r\n", "501 who?\r\n"), "HELO: the answer is 501 who?"},
 		{"no mail server", serveLines(t, "HTTP/1.0 400 Bad Request\r\n"), `malformed MIME header: invalid response code: "HTTP/1.0 400 Bad Request"`},
 	} {
-		if got := probeOnce(t, Check{Kind: KindSMTP, Endpoint: endpointOf(c.server), SMTP: &SMTP{}}); !strings.HasPrefix(got, c.want) && (c.name != "no mail server" || got == "ok") {
+		got := probeOnce(t, Check{Kind: KindSMTP, Endpoint: endpointOf(c.server), SMTP: &SMTP{}})
+		if !strings.HasPrefix(got, c.want) && (c.name != "no mail server" || got == "ok") {
 			t.Errorf("%s: %s, want %s", c.name, got, c.want)
 		}
 	}

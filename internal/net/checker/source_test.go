@@ -57,7 +57,8 @@ func TestSourceIsNoVIP(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			row.check.Addr, row.check.Timing.Timeout = netip.AddrPortFrom(f.server, 80), time.Minute
+			row.check.Addr = netip.AddrPortFrom(f.server, 80)
+			row.check.Timing.Timeout = time.Minute
 			result := probeOnce(t, row.check)
 			from, err := firstSender(server, row.protocol)
 			if err != nil || !from.IP.Equal(row.want.AsSlice()) {
@@ -85,7 +86,8 @@ func firstSender(conn *net.IPConn, protocol string) (*net.IPAddr, error) {
 func TestReplacement(t *testing.T) {
 	const vip, otherVIP, server = "192.0.2.100", "192.0.2.101", "198.51.100.11"
 	on := func(link int, cidr string) hostAddress { return hostAddress{netip.MustParsePrefix(cidr), link} }
-	elsewhere, sameLink := on(3, "203.0.113.129/25"), on(2, "203.0.113.1/25")
+	elsewhere := on(3, "203.0.113.129/25")
+	sameLink := on(2, "203.0.113.1/25")
 	for _, row := range []struct {
 		name      string
 		onServers bool

@@ -11,9 +11,12 @@ package checker
 // The weight comes from the last successful probe.
 func step(s State, r Result, t *Timing) (next State, report Report, retry bool) {
 	next = s
-	next.HasRun, next.Last = true, r
+	next.HasRun = true
+	next.Last = r
 	if r.OK {
-		next.Up, next.Failures, next.Weight = true, 0, r.Weight
+		next.Up = true
+		next.Failures = 0
+		next.Weight = r.Weight
 		if r.Note != "" {
 			next.Note = r.Note
 		}

@@ -175,7 +175,8 @@ func TestLogAll(t *testing.T) {
 		r := New(func(Report) { said++ })
 		defer r.Close()
 		check, set := numberFile(t)
-		check.LogAll, check.Retry = true, 3
+		check.LogAll = true
+		check.Retry = 3
 		r.Set([]Check{check}, nil)
 		synctest.Wait()
 		set(1)
@@ -190,7 +191,8 @@ func TestLogAll(t *testing.T) {
 // TestNote checks that a warning about a healthy server is reported once.
 func TestNote(t *testing.T) {
 	t.Parallel()
-	state, reported := State{Up: true, HasRun: true}, 0
+	state := State{Up: true, HasRun: true}
+	reported := 0
 	for _, answer := range []Result{{OK: true}, {OK: true, Note: "short"}, {OK: true, Note: "short"}, {}, {OK: true}, {OK: true, Note: "short"}} {
 		next, report, _ := step(state, answer, &Timing{Retry: 3})
 		if shouldReport(state, &report, &Timing{}) {

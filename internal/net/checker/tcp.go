@@ -69,7 +69,8 @@ func (a *tcpProber) connectPooled(ctx context.Context) error {
 	}
 	a.busy.Store(socket)
 	defer a.busy.Store(nil)
-	if err = ctx.Err(); err == nil { // else interrupt may have come before there was a socket
+	err = ctx.Err()
+	if err == nil { // else interrupt may have come before there was a socket
 		err = socket.connect(a.to, a.check.Timing.Timeout)
 	}
 	if err == nil && socket.disconnect() == nil {

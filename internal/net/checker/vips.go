@@ -34,9 +34,12 @@ const relistAfter = time.Second
 func (v *VIPs) set(onServers map[netip.Addr]bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.onServers, v.has4, v.has6 = onServers, false, false
+	v.onServers = onServers
+	v.has4 = false
+	v.has6 = false
 	for vip := range onServers {
-		v.has4, v.has6 = v.has4 || vip.Is4(), v.has6 || vip.Is6()
+		v.has4 = v.has4 || vip.Is4()
+		v.has6 = v.has6 || vip.Is6()
 	}
 }
 

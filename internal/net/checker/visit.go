@@ -135,7 +135,8 @@ func (v *Visit) Limit() time.Duration { return VisitSteps * v.Timeout }
 
 // Run requests the page on an open connection, which the caller closes. Once ctx has ended, it begins no further step.
 func (v *Visit) Run(ctx context.Context, conn net.Conn) Progress {
-	u, wire := v.parsed(), &visitConn{Conn: conn, timeout: v.Timeout, ended: ctx.Err}
+	u := v.parsed()
+	wire := &visitConn{Conn: conn, timeout: v.Timeout, ended: ctx.Err}
 	plain := io.ReadWriter(wire)
 	if u.Scheme == "https" {
 		plain = tls.Client(wire, (*TLS)(nil).config(u.Hostname()))
@@ -145,7 +146,8 @@ func (v *Visit) Run(ctx context.Context, conn net.Conn) Progress {
 	if err == nil {
 		p = v.read(plain)
 	}
-	switch p.Bytes = wire.received; {
+	p.Bytes = wire.received
+	switch {
 	case p.Stage != "":
 	case errors.Is(wire.err, os.ErrDeadlineExceeded):
 		p.Stage = Stalled
@@ -170,7 +172,8 @@ func (v *Visit) read(r io.Reader) Progress {
 		return Progress{}
 	}
 	limited.N = 2 * maxBody // readLength and readChunks have their own limits
-	b, whole := body{forms: []form{*newForm()}}, true
+	b := body{forms: []form{*newForm()}}
+	whole := true
 	switch {
 	case !h.hasBody():
 	case h.chunked:
@@ -210,7 +213,8 @@ func (c *visitConn) Read(b []byte) (int, error) {
 func (c *visitConn) Write(b []byte) (int, error) { return c.step(c.Conn.Write, b) }
 
 func (c *visitConn) step(do func([]byte) (int, error), b []byte) (n int, err error) {
-	if err = c.SetDeadline(time.Now().Add(c.timeout)); c.ended() != nil {
+	err = c.SetDeadline(time.Now().Add(c.timeout))
+	if c.ended() != nil {
 		err = os.ErrDeadlineExceeded
 	}
 	if err == nil {

@@ -43,10 +43,12 @@ func TestVisit(t *testing.T) {
 			defer client.Close()
 			go func() {
 				defer server.Close()
-				if r := must.Get(http.ReadRequest(bufio.NewReader(server))); r.Host != "shop:81" || r.RequestURI != "/a?b" || !r.Close {
+				r := must.Get(http.ReadRequest(bufio.NewReader(server)))
+				if r.Host != "shop:81" || r.RequestURI != "/a?b" || !r.Close {
 					t.Errorf("the request is %+v", r)
 				}
-				if _, _ = io.WriteString(server, row.response); row.hangs {
+				_, _ = io.WriteString(server, row.response)
+				if row.hangs {
 					_, _ = io.Copy(io.Discard, server)
 				}
 			}()

@@ -19,7 +19,8 @@ type batchTable struct {
 var errFirstBatch = errors.New("the first batch fails")
 
 func (t *batchTable) Adopt(connections []lvs.SyncedConnection) (int, error) {
-	if t.sizes = append(t.sizes, len(connections)); len(t.sizes) == 1 {
+	t.sizes = append(t.sizes, len(connections))
+	if len(t.sizes) == 1 {
 		return 0, errFirstBatch
 	}
 	return len(connections), nil
@@ -56,7 +57,8 @@ func TestAdoptBodies(t *testing.T) {
 			if err := a.adoptBodies(row.bodies); !errors.Is(err, errFirstBatch) {
 				t.Errorf("error %v, want %v", err, errFirstBatch)
 			}
-			if row.want.TableFailures = 1; row.want.Refused == nil {
+			row.want.TableFailures = 1
+			if row.want.Refused == nil {
 				row.want.Refused = map[string]uint64{}
 			}
 			if diff := cmp.Diff(row.sizes, table.sizes) + cmp.Diff(row.want, a.stats.Counts()); diff != "" {

@@ -60,9 +60,11 @@ func Complete(d lvs.SyncDaemon) (lvs.SyncDaemon, error) {
 	if d.TTL == 0 {
 		d.TTL = defaultTTL
 	}
-	mtu, least := defaultMTU, 1
+	mtu := defaultMTU
+	least := 1
 	if d.Role == lvs.SyncBackup {
-		mtu, least = min(max(on.MTU, defaultMTU), maxPacketSize), minBackupPayload
+		mtu = min(max(on.MTU, defaultMTU), maxPacketSize)
+		least = minBackupPayload
 	}
 	if d.MaxLen == 0 {
 		d.MaxLen = uint16(payloadSize(mtu, d.Group))

@@ -31,7 +31,8 @@ func TestReceiveBatches(t *testing.T) {
 				for range row.count {
 					c.arrived <- inbound{b: make([]byte, row.size)}
 				}
-				incoming, began := make(chan []inbound), time.Now()
+				incoming := make(chan []inbound)
+				began := time.Now()
 				go receiveLoop(c, incoming, nil) //nolint:errcheck // Close ends it
 				var batches []int
 				for range row.batches {
@@ -50,7 +51,8 @@ func TestReceiveBatches(t *testing.T) {
 func TestSilenceIsNoDatagram(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		c, incoming := (&fakeNetwork{at: map[netip.AddrPort]*fakeTransport{}}).connect(1), make(chan []inbound, 8)
+		c := (&fakeNetwork{at: map[netip.AddrPort]*fakeTransport{}}).connect(1)
+		incoming := make(chan []inbound, 8)
 		defer c.Close()
 		go receiveLoop(c, incoming, nil) //nolint:errcheck // Close ends it
 		time.Sleep(3 * time.Second)

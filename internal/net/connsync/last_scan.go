@@ -30,7 +30,8 @@ func (n *node) sendLast(table *adopter) {
 			time.Sleep(burstPause)
 		}
 	}
-	if flush(); n.shouldScan() {
+	flush()
+	if n.shouldScan() {
 		t := &task{scan: true}
 		t.run(table, n.maxBody)
 		n.finishTask(time.Now(), t)

@@ -37,9 +37,11 @@ func (o *remote) takeLocal(now time.Time, body []byte) error {
 	if len(body)%localRangeSize != 0 {
 		return refuse(ReasonLength, "local addresses of %d bytes", len(body))
 	}
-	o.local, o.localAt = nil, now
+	o.local = nil
+	o.localAt = now
 	for ; len(body) > 0; body = body[localRangeSize:] {
-		from, to := netip.AddrFrom16([16]byte(body)), netip.AddrFrom16([16]byte(body[16:]))
+		from := netip.AddrFrom16([16]byte(body))
+		to := netip.AddrFrom16([16]byte(body[16:]))
 		o.local = append(o.local, netipx.IPRangeFrom(from.Unmap(), to.Unmap()))
 	}
 	return nil

@@ -26,8 +26,10 @@ func TestLocalAddresses(t *testing.T) {
 		{"to 0.3.0", remote{verified: true, old: true}, both, nil},
 		{"to a stranger", remote{}, both, nil},
 	} {
-		from, to := newNode(now, nil, random, &Stats{}, slog.New(slog.DiscardHandler)), newNode(now, nil, random, &Stats{}, slog.New(slog.DiscardHandler))
-		from.remotes[to.id], to.remotes[from.id] = &row.peer, &remote{verified: true}
+		from := newNode(now, nil, random, &Stats{}, slog.New(slog.DiscardHandler))
+		to := newNode(now, nil, random, &Stats{}, slog.New(slog.DiscardHandler))
+		from.remotes[to.id] = &row.peer
+		to.remotes[from.id] = &remote{verified: true}
 		from.local = func() []netipx.IPRange { return row.sent }
 		from.send = func(_ netip.AddrPort, b []byte) { to.receive(now, netip.AddrPort{}, b) }
 		from.sendHello(now)

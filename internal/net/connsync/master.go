@@ -36,14 +36,17 @@ type master struct {
 
 // run sends changes until ctx ends or the interface disappears. After a failed scan or send, it resends the whole table.
 func (m *master) run(ctx context.Context) error {
-	all, since, every := true, time.Now(), minFullSyncInterval
+	all := true
+	since := time.Now()
+	every := minFullSyncInterval
 	for {
 		if err := m.conn.Check(); err != nil {
 			return err
 		}
 		send := m.sendChanges
 		if all {
-			send, since = m.sendTable, time.Now()
+			send = m.sendTable
+			since = time.Now()
 		}
 		done := send(ctx)
 		all = !done || time.Since(since) >= every

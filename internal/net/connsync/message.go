@@ -33,7 +33,9 @@ func Parse(b []byte) (*Message, error) {
 	if said := binary.BigEndian.Uint16(b[2:]); int(said) != len(b) {
 		return nil, refuse(ReasonLength, "%d bytes, and it says %d", len(b), said)
 	}
-	m, next, parse := &Message{Version: 0, SyncID: b[1]}, header0, parseRecord0
+	m := &Message{Version: 0, SyncID: b[1]}
+	next := header0
+	parse := parseRecord0
 	count := int(b[0])
 	if count == 0 {
 		if len(b) < header1 {
@@ -42,7 +44,10 @@ func Parse(b []byte) (*Message, error) {
 		if b[5] != version1 || b[6] != 0 || b[7] != 0 {
 			return nil, refuse(ReasonVersion, "version %d, expected 0 or 1", b[5])
 		}
-		m.Version, next, parse, count = 1, header1, parseRecord, int(b[4])
+		m.Version = 1
+		next = header1
+		parse = parseRecord
+		count = int(b[4])
 	}
 	for range count {
 		c, size, known, err := parse(b[next:])
@@ -77,10 +82,12 @@ func (p *packer) add(c lvs.SyncedConnection) {
 		p.leftOut++
 		return
 	}
-	size, count := recordSize4, 4
+	size := recordSize4
+	count := 4
 	switch {
 	case p.version == 0:
-		size, count = recordSize0, 0
+		size = recordSize0
+		count = 0
 	case !isIPv4(&c):
 		size = recordSize6
 	}

@@ -69,7 +69,8 @@ func TestKernelsMessages(t *testing.T) {
 			if diff := cmp.Diff(row.some, got); diff != "" {
 				t.Errorf("connections (-want +got):\n%s", diff)
 			}
-			if again := pack(row.version, 7, 1472, m.Connections); len(again) != 1 || !bytes.Equal(again[0], b) {
+			again := pack(row.version, 7, 1472, m.Connections)
+			if len(again) != 1 || !bytes.Equal(again[0], b) {
 				t.Errorf("made again:\n%x\nwant\n%x", again, b)
 			}
 		})
@@ -128,7 +129,9 @@ func change(c lvs.SyncedConnection, f func(*lvs.SyncedConnection)) lvs.SyncedCon
 func TestRecords(t *testing.T) {
 	t.Parallel()
 	six := change(connection, func(c *lvs.SyncedConnection) {
-		c.Client, c.Virtual, c.Destination = end("[2001:db8::7]:40000"), end("[2001:db8::1]:80"), end("[2001:db8::5]:80")
+		c.Client = end("[2001:db8::7]:40000")
+		c.Virtual = end("[2001:db8::1]:80")
+		c.Destination = end("[2001:db8::5]:80")
 	})
 	for _, row := range []struct {
 		name string
@@ -139,7 +142,10 @@ func TestRecords(t *testing.T) {
 		{"IPv6", six, recordSize6},
 		{"IPv4 in an IPv6 tunnel", change(connection, func(c *lvs.SyncedConnection) { c.Destination = six.Destination }), recordSize6},
 		{"a firewall mark's template", change(connection, func(c *lvs.SyncedConnection) {
-			c.Protocol, c.Template, c.Client, c.Virtual = lvs.ProtocolNone, true, end("198.51.100.0:0"), end("0.0.0.3:0")
+			c.Protocol = lvs.ProtocolNone
+			c.Template = true
+			c.Client = end("198.51.100.0:0")
+			c.Virtual = end("0.0.0.3:0")
 		}), recordSize4},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -117,7 +117,8 @@ func TestDaemons(t *testing.T) {
 	for _, group := range []string{"", "ff02::8:51"} {
 		t.Run("group "+group, func(t *testing.T) {
 			hosts := twoHosts(t)
-			tables, stats := [2]*fakeTable{newFakeTable(), newFakeTable()}, [2]*Stats{{}, {}}
+			tables := [2]*fakeTable{newFakeTable(), newFakeTable()}
+			stats := [2]*Stats{{}, {}}
 			for n := range 20000 {
 				tables[0].set(numbered(n))
 			}
@@ -202,7 +203,8 @@ func TestPeersOnLink(t *testing.T) {
 				s.tables[n%2].set(numbered(n))
 			}
 			for i, o := range row.options {
-				o.Table, o.Log = s.tables[i], logTo(t).With("host", i)
+				o.Table = s.tables[i]
+				o.Log = logTo(t).With("host", i)
 				p, err := NewPeer(o)
 				must.NoError(t, err)
 				s.peers = append(s.peers, p)

@@ -73,7 +73,9 @@ func newNode(now time.Time, key []byte, random func() uint64, stats *Stats, log 
 // emit numbers, signs and sends a datagram.
 func (n *node) emit(now time.Time, to netip.AddrPort, f frame) {
 	n.number++
-	f.sender, f.number, f.at = n.id, n.number, now
+	f.sender = n.id
+	f.number = n.number
+	f.at = now
 	n.stats.sent.Add(1)
 	n.send(to, f.seal(n.key))
 }
@@ -141,7 +143,8 @@ func (n *node) helloSoon(now time.Time) {
 func (n *node) sendHello(now time.Time) {
 	n.helloAt = now.Add(helloInterval)
 	h := hello{oldest: n.stream.oldest(), connections: uint32(n.count()), unserved: uint32(n.unserved())}
-	sum, withdrawn := uint64(0), n.withdrawn != nil && n.withdrawn()
+	sum := uint64(0)
+	withdrawn := n.withdrawn != nil && n.withdrawn()
 	if n.overrides != nil {
 		sum = n.overrides().checksum
 	}
@@ -196,14 +199,19 @@ func (n *node) drop(id uint64, why string) {
 // trim discards the datagrams kept for resending that all verified peers have acknowledged. If there is no verified peer,
 // it also empties the send and resend queues, because a new peer gets our whole connection table anyway.
 func (n *node) trim() {
-	acked, anybody := n.stream.last, false
+	acked := n.stream.last
+	anybody := false
 	for _, o := range n.remotes {
 		if o.verified {
-			acked, anybody = min(acked, o.acked), true
+			acked = min(acked, o.acked)
+			anybody = true
 		}
 	}
 	n.stream.discard(acked)
 	if !anybody {
-		n.stream.queue, n.stream.tableQueued, n.nextPage, n.resends = nil, false, nil, nil
+		n.stream.queue = nil
+		n.stream.tableQueued = false
+		n.nextPage = nil
+		n.resends = nil
 	}
 }

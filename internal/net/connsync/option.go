@@ -56,7 +56,8 @@ func parseOptions(c *lvs.SyncedConnection, b []byte) (known bool, err error) {
 		if len(b) < 2 || b[1] == 0 || int(b[1]) > len(b)-2 {
 			return false, refuse(ReasonConnection, "an option that is longer than its connection, or empty")
 		}
-		kind, length := b[0]&^optionOptional, int(b[1])
+		kind := b[0] &^ optionOptional
+		length := int(b[1])
 		data := b[2 : 2+length]
 		most := maxOptionSizes[kind]
 		switch {

@@ -25,13 +25,18 @@ func TestOwnOptions(t *testing.T) {
 		},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			c, fixed := connection, recordSize4
-			c.Forwarding, c.Splice = lvs.Masquerade, row.splice
+			c := connection
+			fixed := recordSize4
+			c.Forwarding = lvs.Masquerade
+			c.Splice = row.splice
 			if row.local != "" {
-				c.Forwarding, c.Local = lvs.FullNAT, netip.MustParseAddrPort(row.local)
+				c.Forwarding = lvs.FullNAT
+				c.Local = netip.MustParseAddrPort(row.local)
 			}
 			if row.six {
-				c.Client, c.Virtual, fixed = netip.MustParseAddrPort("[2001:db8::9]:4000"), netip.MustParseAddrPort("[2001:db8::1]:80"), recordSize6
+				c.Client = netip.MustParseAddrPort("[2001:db8::9]:4000")
+				c.Virtual = netip.MustParseAddrPort("[2001:db8::1]:80")
+				fixed = recordSize6
 			}
 			b := appendRecord(nil, &c)
 			if got := hex.EncodeToString(b[fixed:]); got != row.options || len(b) > maxRecordSize {

@@ -58,7 +58,11 @@ func (n *node) sendOverrides(now time.Time, o *remote) {
 			n.log.Warn("a peer has an older version and ignores overrides: set them there, too", "peer", o.address)
 		}
 	case w.checksum == o.checksum:
-		o.overridesSynced, o.overridesPending, o.nextOverride, o.resendBackoff, o.resendAt = true, false, 0, minOverrideBackoff, now.Add(minOverrideBackoff)
+		o.overridesSynced = true
+		o.overridesPending = false
+		o.nextOverride = 0
+		o.resendBackoff = minOverrideBackoff
+		o.resendAt = now.Add(minOverrideBackoff)
 	case !now.Before(o.resendAt):
 		for range burstSize {
 			n.emit(now, o.address, frame{kind: kindOverrides, body: w.nextBody(&o.nextOverride, n.maxBody)})
@@ -67,7 +71,8 @@ func (n *node) sendOverrides(now time.Time, o *remote) {
 				break
 			}
 		}
-		o.overridesPending, o.resendAt = false, now.Add(overrideBurstPause)
+		o.overridesPending = false
+		o.resendAt = now.Add(overrideBurstPause)
 		if o.nextOverride == 0 {
 			o.resendAt = now.Add(max(o.resendBackoff, minOverrideBackoff))
 			o.resendBackoff = min(2*max(o.resendBackoff, minOverrideBackoff), maxOverrideBackoff)
@@ -75,7 +80,9 @@ func (n *node) sendOverrides(now time.Time, o *remote) {
 	case o.overridesPending && !now.Before(o.pendingAt):
 		first := 0
 		n.emit(now, o.address, frame{kind: kindOverrides, body: w.nextBody(&first, n.maxBody)})
-		o.overridesPending, o.pendingAt, o.resendBackoff = false, now.Add(urgentHelloDelay), minOverrideBackoff
+		o.overridesPending = false
+		o.pendingAt = now.Add(urgentHelloDelay)
+		o.resendBackoff = minOverrideBackoff
 	}
 }
 
@@ -116,7 +123,8 @@ func parseOverrides(b []byte) (list []Override, err error) {
 		if len(b) < overrideHeaderSize {
 			return nil, refuse(ReasonLength, "%d bytes are no word", len(b))
 		}
-		keyLen, valueLen := int(binary.BigEndian.Uint16(b[8:])), int(binary.BigEndian.Uint16(b[10:]))
+		keyLen := int(binary.BigEndian.Uint16(b[8:]))
+		valueLen := int(binary.BigEndian.Uint16(b[10:]))
 		end := overrideHeaderSize + keyLen + valueLen
 		if len(b) < end {
 			return nil, refuse(ReasonLength, "a word of %d bytes in %d", end, len(b))

@@ -89,7 +89,8 @@ func NewPeer(o PeerOptions) (*Peer, error) {
 		if a.Addr().Is4() != o.Peers[0].Addr().Is4() {
 			return nil, errors.New("connection sync: expected peers of one address family, got IPv4 and IPv6")
 		}
-		if others[i] = a; a.Port() == 0 {
+		others[i] = a
+		if a.Port() == 0 {
 			others[i] = netip.AddrPortFrom(a.Addr(), o.Port)
 		}
 	}
@@ -114,7 +115,8 @@ func (p *Peer) OverridesChanged() {
 // Run synchronizes the tables until ctx ends. It opens its socket in the network namespace of the calling goroutine. It
 // returns an error only if the first open fails; if the interface disappears later, Run waits for it to return.
 func (p *Peer) Run(ctx context.Context) error {
-	log, stats := p.options.Log, &Stats{}
+	log := p.options.Log
+	stats := &Stats{}
 	n := newNode(time.Now(), p.options.Key, random, stats, log)
 	if p.options.Count != nil {
 		n.count = p.options.Count
@@ -122,7 +124,9 @@ func (p *Peer) Run(ctx context.Context) error {
 	if p.options.Unserved != nil {
 		n.unserved = p.options.Unserved
 	}
-	n.overrides, n.onOverrides, n.withdrawn = p.options.Overrides, p.options.OnOverrides, p.options.Withdrawn
+	n.overrides = p.options.Overrides
+	n.onOverrides = p.options.OnOverrides
+	n.withdrawn = p.options.Withdrawn
 	n.local = p.options.Local
 	socket, end := lingering(ctx) // it stays open for the last changes
 	defer end()
@@ -158,7 +162,8 @@ func (p *Peer) serve(ctx context.Context, c transport, n *node) error {
 		}
 	}
 	n.maxBody = c.MaxPayload() - frameOverhead
-	incoming, failed := make(chan []inbound, 4), make(chan error, 1)
+	incoming := make(chan []inbound, 4)
+	failed := make(chan error, 1)
 	closing := make(chan struct{})
 	go func() { failed <- receiveLoop(c, incoming, closing) }()
 	tasks, done := make(chan *task, 1), make(chan *task, 1)
@@ -189,7 +194,8 @@ func (p *Peer) loop(ctx context.Context, n *node, incoming <-chan []inbound, fai
 	for {
 		now := time.Now()
 		if keys := p.keys.Load(); keys != nil {
-			n.key, n.otherKeys = (*keys)[0], (*keys)[1:]
+			n.key = (*keys)[0]
+			n.otherKeys = (*keys)[1:]
 		}
 		n.tick(now)
 		if t := n.nextTask(now); t != nil {

@@ -50,7 +50,10 @@ func (n *fakeNetwork) connect(number int) *fakeTransport {
 func (n *fakeNetwork) set(lose, double float64, late time.Duration, between func(from, to netip.AddrPort) bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.lose, n.double, n.late, n.between = lose, double, late, between
+	n.lose = lose
+	n.double = double
+	n.late = late
+	n.between = between
 }
 
 func (n *fakeNetwork) recorded() [][]byte {
@@ -135,7 +138,8 @@ type site struct {
 
 func newSite(t *testing.T, tables ...*fakeTable) *site {
 	s := &site{t: t, network: &fakeNetwork{random: rand.New(rand.NewPCG(1, 2)), at: map[netip.AddrPort]*fakeTransport{}}, tables: tables}
-	s.peers, s.stops = make([]*Peer, len(tables)), make([]func(), len(tables))
+	s.peers = make([]*Peer, len(tables))
+	s.stops = make([]func(), len(tables))
 	for i := range tables {
 		s.start(i)
 	}
@@ -152,7 +156,8 @@ func (s *site) start(i int) {
 	options.KeyFile = s.keyFiles[i]
 	operator := s.operators[i]
 	if operator != nil {
-		options.Overrides, options.OnOverrides = operator.words, operator.receive
+		options.Overrides = operator.words
+		options.OnOverrides = operator.receive
 	}
 	p, err := NewPeer(options)
 	must.NoError(s.t, err)
@@ -168,7 +173,8 @@ func (s *site) start(i int) {
 			s.t.Error(err)
 		}
 	}()
-	s.peers[i], s.stops[i] = p, func() { cancel(); <-ended }
+	s.peers[i] = p
+	s.stops[i] = func() { cancel(); <-ended }
 }
 
 // synced reports whether all hosts have the same connections, and report that they are synced.
@@ -265,7 +271,8 @@ func TestPeersApart(t *testing.T) {
 		s.network.set(0, 0, time.Millisecond, func(from, _ netip.AddrPort) bool { return from.Addr().As4()[3] == 1 })
 		tables[0].set(numbered(300001))
 		time.Sleep(time.Second)
-		if others := s.peers[0].Status().Peers; len(others) != 1 || others[0].Lag.Datagrams != 1 || others[0].Lag.Time < time.Second/2 {
+		others := s.peers[0].Status().Peers
+		if len(others) != 1 || others[0].Lag.Datagrams != 1 || others[0].Lag.Time < time.Second/2 {
 			t.Errorf("nobody has said that it has the last change, and the status is %+v", others)
 		}
 		time.Sleep(4 * time.Second)

@@ -36,7 +36,8 @@ func (n *node) handle(now time.Time, from netip.AddrPort, datagram []byte) error
 	}
 	switch f.kind {
 	case kindHello:
-		o.lastSeen, o.address = now, from
+		o.lastSeen = now
+		o.address = from
 		return n.handleHello(now, o, f)
 	case kindNack:
 		if !o.verified {
@@ -101,7 +102,8 @@ func (n *node) handleHello(now time.Time, o *remote, f *frame) error {
 	if err != nil {
 		return err
 	}
-	o.connections, o.unserved = h.connections, h.unserved
+	o.connections = h.connections
+	o.unserved = h.unserved
 	for _, us := range h.peers {
 		if us.id != n.id {
 			continue
@@ -115,10 +117,15 @@ func (n *node) handleHello(now time.Time, o *remote, f *frame) error {
 			n.verify(now, o, f.sequence)
 		}
 		if us.received != o.acked || us.received == n.stream.last {
-			o.acked, o.ackedAt = us.received, now
+			o.acked = us.received
+			o.ackedAt = now
 		}
-		o.needsOurTable, o.hasOurTable, o.withdrawn = us.needsTable, us.hasTable, us.withdrawn
-		o.acceptsOverrides, o.checksum, o.old = us.acceptsOverrides, us.checksum, !us.knowsOptions
+		o.needsOurTable = us.needsTable
+		o.hasOurTable = us.hasTable
+		o.withdrawn = us.withdrawn
+		o.acceptsOverrides = us.acceptsOverrides
+		o.checksum = us.checksum
+		o.old = !us.knowsOptions
 	}
 	if !o.verified {
 		return nil

@@ -71,7 +71,9 @@ func flagsOf(c *lvs.SyncedConnection) uint16 {
 // none. It reports whether our connection table supports such a connection.
 func applyFlags(c *lvs.SyncedConnection, flags, state uint16) bool {
 	c.Forwarding = lvs.Forwarding(flags & flagForwarding)
-	c.NoOutput, c.Inactive, c.Template = flags&flagNoOutput != 0, flags&flagInactive != 0, flags&flagTemplate != 0
+	c.NoOutput = flags&flagNoOutput != 0
+	c.Inactive = flags&flagInactive != 0
+	c.Template = flags&flagTemplate != 0
 	c.Copy = flags&flagCopy != 0
 	if c.Forwarding > lvs.FullNAT || flags&flagNoClientPort != 0 {
 		return false
@@ -123,7 +125,8 @@ func isMixed(c *lvs.SyncedConnection) bool {
 // appendRecord appends c to b as a version 1 record, padded to a multiple of 4. If any address is IPv6, the IPv4 ones
 // are written as IPv4-mapped (RFC 4291, Section 2.5.5.2).
 func appendRecord(b []byte, c *lvs.SyncedConnection) []byte {
-	kind, start := byte(0), len(b)
+	kind := byte(0)
+	start := len(b)
 	if !isIPv4(c) {
 		kind = typeIPv6
 	}
@@ -169,9 +172,11 @@ func parseRecord(b []byte) (c lvs.SyncedConnection, size int, known bool, err er
 	if len(b) < recordSize4 {
 		return c, 0, false, refuse(ReasonConnection, "%d bytes left, expected at least %d for a connection", len(b), recordSize4)
 	}
-	width, fixed := 4, recordSize4
+	width := 4
+	fixed := recordSize4
 	if b[0]&typeIPv6 != 0 {
-		width, fixed = 16, recordSize6
+		width = 16
+		fixed = recordSize6
 	}
 	length := binary.BigEndian.Uint16(b[2:])
 	size = int(length & lengthMask)
@@ -194,7 +199,8 @@ func parseRecord(b []byte) (c lvs.SyncedConnection, size int, known bool, err er
 		addr, _ := netip.AddrFromSlice(b[recordHeaderSize+i*width : recordHeaderSize+(i+1)*width])
 		*to = netip.AddrPortFrom(addr.Unmap(), binary.BigEndian.Uint16(b[10+2*i:]))
 	}
-	flags, state := binary.BigEndian.Uint32(b[4:]), binary.BigEndian.Uint16(b[8:])
+	flags := binary.BigEndian.Uint32(b[4:])
+	state := binary.BigEndian.Uint16(b[8:])
 	known = applyFlags(&c, uint16(flags), state) && known
 	return c, min((size+3)&^3, len(b)), known, nil
 }

@@ -62,8 +62,13 @@ type segment struct {
 
 // verify marks the peer as live and not a replay. We then expect its datagrams that follow the given sequence number.
 func (o *remote) verify(now time.Time, at uint64) {
-	o.verified, o.since, o.ackedAt = true, now, now
-	o.received, o.applied, o.last, o.outOfOrder = at, at, at, map[uint64]segment{}
+	o.verified = true
+	o.since = now
+	o.ackedAt = now
+	o.received = at
+	o.applied = at
+	o.last = at
+	o.outOfOrder = map[uint64]segment{}
 	o.seen.markAllSeen()
 }
 
@@ -100,10 +105,12 @@ func (o *remote) deliverInOrder() {
 		delete(o.outOfOrder, o.received)
 		o.ready = append(o.ready, a.body)
 		if a.marks&markBegin != 0 {
-			o.tableBegun, o.tableEnd = true, 0
+			o.tableBegun = true
+			o.tableEnd = 0
 		}
 		if a.marks&markEnd != 0 && o.tableBegun {
-			o.tableBegun, o.tableEnd = false, o.received
+			o.tableBegun = false
+			o.tableEnd = o.received
 		}
 	}
 }
@@ -122,7 +129,11 @@ func (o *remote) skipTo(oldest uint64) {
 }
 
 // requestFullTable marks the peer as not synced, so that our next hello asks for its full table.
-func (o *remote) requestFullTable() { o.tableBegun, o.synced, o.tableEnd = false, false, 0 }
+func (o *remote) requestFullTable() {
+	o.tableBegun = false
+	o.synced = false
+	o.tableEnd = 0
+}
 
 // apply records that the peer's datagrams up to sequence number seq have been written to our connection table. It reports
 // whether the peer has just become synced, which means that we have a full copy of its table.

@@ -91,7 +91,8 @@ func TestBehind(t *testing.T) {
 	for seq := uint64(11); seq < 14; seq++ {
 		o.insert(seq, segment{})
 	}
-	if o.apply(13); o.lag() != (Lag{}) {
+	o.apply(13)
+	if o.lag() != (Lag{}) {
 		t.Errorf("behind by %v with everything there", o.lag())
 	}
 }

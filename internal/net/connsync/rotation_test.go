@@ -44,7 +44,8 @@ func TestRotationKeepsPeersSynced(t *testing.T) {
 			}
 		}
 		err := write(s.keyFiles[1], old)
-		if time.Sleep(3 * time.Second); err != nil || forged(0) == 0 {
+		time.Sleep(3 * time.Second)
+		if err != nil || forged(0) == 0 {
 			t.Errorf("the old key is accepted (%v)", err)
 		}
 	})

@@ -80,7 +80,8 @@ func openFrame(b, key []byte) (*frame, error) {
 	if b[4] != frameVersion {
 		return nil, refuse(ReasonVersion, "version %d, expected %d", b[4], frameVersion)
 	}
-	signed, signature := b[:len(b)-sha256.Size], b[len(b)-sha256.Size:]
+	signed := b[:len(b)-sha256.Size]
+	signature := b[len(b)-sha256.Size:]
 	if !hmac.Equal(signature, appendMAC(key, signed, nil)) {
 		return nil, refuse(ReasonForged, "wrong signature: another key, or the datagram was changed on the way")
 	}

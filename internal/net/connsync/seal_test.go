@@ -29,7 +29,8 @@ func TestFrames(t *testing.T) {
 	f, err := openFrame(b, testKey)
 	must.NoError(t, err)
 	m, err := parseConnections(nil, f.body)
-	if diff := cmp.Diff([]lvs.SyncedConnection{connection}, m.Connections, compareAddrs); diff != "" || err != nil {
+	diff := cmp.Diff([]lvs.SyncedConnection{connection}, m.Connections, compareAddrs)
+	if diff != "" || err != nil {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}
 	f.body = nil
@@ -65,20 +66,23 @@ func FuzzBodies(f *testing.F) {
 		switch kind(k) {
 		case kindHello:
 			var a, b *hello
-			if a, err = parseHello(body); err == nil {
+			a, err = parseHello(body)
+			if err == nil {
 				b, err = parseHello(a.marshal())
 			}
 			first, second = a, b
 		case kindNack:
 			var of uint64
 			var a, b []span
-			if of, a, err = parseNack(body); err == nil {
+			of, a, err = parseNack(body)
+			if err == nil {
 				_, b, err = parseNack(marshalNack(of, a))
 			}
 			first, second = a, b
 		case kindOverrides:
 			var a, b []Override
-			if a, err = parseOverrides(body); err == nil {
+			a, err = parseOverrides(body)
+			if err == nil {
 				var again []byte
 				for _, w := range a {
 					again = appendOverride(again, w)
@@ -88,7 +92,8 @@ func FuzzBodies(f *testing.F) {
 			first, second = a, b
 		case kindConnections:
 			var a, b Message
-			if a, err = parseConnections(nil, body); err == nil {
+			a, err = parseConnections(nil, body)
+			if err == nil {
 				var again []byte
 				for _, c := range a.Connections {
 					again = appendRecord(again, &c)
@@ -100,7 +105,8 @@ func FuzzBodies(f *testing.F) {
 		if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
 			return
 		}
-		if diff := cmp.Diff(first, second, cmp.AllowUnexported(hello{}, helloEntry{}, span{}), compareAddrs); diff != "" || err != nil {
+		diff := cmp.Diff(first, second, cmp.AllowUnexported(hello{}, helloEntry{}, span{}), compareAddrs)
+		if diff != "" || err != nil {
 			t.Fatalf("%v (-first +again):\n%s", err, diff)
 		}
 	})
@@ -109,7 +115,8 @@ func FuzzBodies(f *testing.F) {
 // TestWindow compares replayWindow with an unbounded set.
 func TestWindow(t *testing.T) {
 	t.Parallel()
-	w, seen := &replayWindow{}, map[uint64]bool{}
+	w := &replayWindow{}
+	seen := map[uint64]bool{}
 	highest := uint64(0)
 	state := uint64(1)
 	for range 200000 {
@@ -122,7 +129,8 @@ func TestWindow(t *testing.T) {
 		if got := w.accept(n); got != want {
 			t.Fatalf("%d after %d: first %v, want %v", n, highest, got, want)
 		}
-		seen[n], highest = true, max(highest, n)
+		seen[n] = true
+		highest = max(highest, n)
 	}
 }
 

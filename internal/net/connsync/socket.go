@@ -65,9 +65,11 @@ func openSocket(on *net.Interface, own netip.AddrPort, to []netip.AddrPort, sett
 // listen opens a UDP socket bound to the given address, and to the interface unless that is nil. It avoids net.ListenUDP,
 // which binds the wildcard address when given a multicast address.
 func listen(on *net.Interface, own netip.AddrPort) (*net.UDPConn, error) {
-	family, at := unix.AF_INET6, unix.Sockaddr(&unix.SockaddrInet6{Port: int(own.Port()), Addr: own.Addr().As16()})
+	family := unix.AF_INET6
+	at := unix.Sockaddr(&unix.SockaddrInet6{Port: int(own.Port()), Addr: own.Addr().As16()})
 	if own.Addr().Is4() {
-		family, at = unix.AF_INET, &unix.SockaddrInet4{Port: int(own.Port()), Addr: own.Addr().As4()}
+		family = unix.AF_INET
+		at = &unix.SockaddrInet4{Port: int(own.Port()), Addr: own.Addr().As4()}
 	}
 	fd, err := unix.Socket(family, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {

@@ -51,7 +51,8 @@ func (s *stream) next(now time.Time) (seq uint64, p chunk) {
 		s.discard(s.oldest())
 	}
 	if p.marks&markEnd != 0 {
-		s.tableEnd, s.tableQueued = s.last, false
+		s.tableEnd = s.last
+		s.tableQueued = false
 	}
 	return s.last, p
 }

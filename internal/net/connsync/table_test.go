@@ -89,7 +89,8 @@ func (t *fakeTable) Adopt(connections []lvs.SyncedConnection) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	n := 0
-	connections, t.waiting = append(t.waiting, connections...), nil
+	connections = append(t.waiting, connections...)
+	t.waiting = nil
 	for _, c := range connections {
 		if t.refuses[c.Destination.Addr()] {
 			t.waiting = append(t.waiting, c)

@@ -46,18 +46,23 @@ func (n *node) nextTask(now time.Time) *task {
 	t := &task{upTo: map[uint64]uint64{}}
 	for id, o := range n.remotes {
 		if o.received > o.applied {
-			t.adopt, t.upTo[id] = append(t.adopt, o.ready...), o.received
+			t.adopt = append(t.adopt, o.ready...)
+			t.upTo[id] = o.received
 			o.ready = nil
 		}
 	}
 	if n.shouldScan() && !now.Before(n.scanAt) {
-		t.scan, n.scanAt = true, now.Add(scanInterval)
+		t.scan = true
+		n.scanAt = now.Add(scanInterval)
 		if n.fullTableDue(now) {
-			n.nextPage, n.fullTableAt, n.changesLost = &pageCursor{}, now.Add(fullTableInterval), false
+			n.nextPage = &pageCursor{}
+			n.fullTableAt = now.Add(fullTableInterval)
+			n.changesLost = false
 		}
 	}
 	if n.shouldScan() {
-		t.page, n.nextPage = n.nextPage, nil
+		t.page = n.nextPage
+		n.nextPage = nil
 	}
 	if !t.scan && t.page == nil && len(t.upTo) == 0 && now.Before(n.adoptAt) {
 		return nil

@@ -44,7 +44,8 @@ func closeOvertakesTable(t *testing.T, from, to *fakeTable) {
 func TestTableHoldsUpNoChange(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		from, to := largeTable(), newFakeTable()
+		from := largeTable()
+		to := newFakeTable()
 		s := newSite(t, from, to)
 		closeOvertakesTable(t, from, to)
 		if s.peers[1].Status().Synced {
@@ -52,7 +53,8 @@ func TestTableHoldsUpNoChange(t *testing.T) {
 		}
 		s.waitSynced(time.Second, "after the last page")
 		time.Sleep(2 * fullTableInterval)
-		if got := s.peers[0].Status(); got.Connections != from.len() || got.Counts.SentConnections != uint64(from.len()+1) {
+		got := s.peers[0].Status()
+		if got.Connections != from.len() || got.Counts.SentConnections != uint64(from.len()+1) {
 			t.Errorf("got %+v, want %d connections, each sent once, and one change", got, from.len())
 		}
 	})
@@ -61,7 +63,9 @@ func TestTableHoldsUpNoChange(t *testing.T) {
 func TestMastersTableHoldsUpNoChange(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		from, to, log := largeTable(), newFakeTable(), newRateLogger(slog.New(slog.DiscardHandler))
+		from := largeTable()
+		to := newFakeTable()
+		log := newRateLogger(slog.New(slog.DiscardHandler))
 		wire := &fakeSender{to: &backup{table: to, stats: &Stats{}, log: log}}
 		m := &master{table: from, conn: wire, stats: &Stats{}, log: log, packer: packer{version: 1, maxLen: 1472}}
 		ctx, stop := context.WithCancel(t.Context())
@@ -136,7 +140,8 @@ func TestMasterReportsAnUnfinishedTable(t *testing.T) {
 		}
 		ended, end := context.WithCancel(t.Context())
 		end()
-		if m.packer.maxLen = 1<<16 - 1; m.sendTable(ended) { // a page is one burst
+		m.packer.maxLen = 1<<16 - 1
+		if m.sendTable(ended) { // a page is one burst
 			t.Error("it is done, although it was stopped")
 		}
 	})

@@ -19,7 +19,8 @@ func (w *replayWindow) accept(n uint64) bool {
 		}
 		w.highest = n
 	}
-	word, bit := &w.seen[n%windowBits/64], uint64(1)<<(n%64)
+	word := &w.seen[n%windowBits/64]
+	bit := uint64(1) << (n % 64)
 	if *word&bit != 0 {
 		return false
 	}

@@ -53,7 +53,8 @@ func (p peer) caller(grants []Grant) Caller {
 	}
 	c := Caller{Name: p.name, From: fmt.Sprintf("pid %d", p.pid), Role: Reader}
 	if p.uid == 0 || int(p.uid) == owner {
-		c.Role, c.Delegate = Root, true
+		c.Role = Root
+		c.Delegate = true
 		return c
 	}
 	for _, g := range grants {

@@ -26,7 +26,8 @@ func Stream(w http.ResponseWriter, job func(*progress.Meter) (result any, err er
 		_ = json.NewEncoder(w).Encode(line)
 		_ = http.NewResponseController(w).Flush()
 	}
-	reports, ended := make(chan progress.Report, 64), make(chan streamed, 1)
+	reports := make(chan progress.Report, 64)
+	ended := make(chan streamed, 1)
 	meter := progress.NewMeter(func(r progress.Report) {
 		select {
 		case reports <- r:

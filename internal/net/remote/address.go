@@ -26,18 +26,21 @@ var word = lazy.Compile(`^\w[\w.-]*$`)
 func ParseAddress(text string) (Address, error) {
 	a := Address{User: "root", Host: text, Port: 22}
 	if user, host, ok := strings.Cut(text, "@"); ok {
-		a.User, a.Host = user, host
+		a.User = user
+		a.Host = host
 	}
 	if host, port, err := net.SplitHostPort(a.Host); err == nil {
 		n, err := strconv.ParseUint(port, 10, 16)
 		if err != nil || n == 0 {
 			return Address{}, fmt.Errorf("%q: expected a port from 1 to 65535", text)
 		}
-		a.Host, a.Port = host, uint16(n)
+		a.Host = host
+		a.Port = uint16(n)
 	} else if strings.HasPrefix(a.Host, "[") && strings.HasSuffix(a.Host, "]") {
 		a.Host = a.Host[1 : len(a.Host)-1]
 	}
-	if _, err := netip.ParseAddr(a.Host); (err != nil && !word.MatchString(a.Host)) || !word.MatchString(a.User) {
+	_, err := netip.ParseAddr(a.Host)
+	if (err != nil && !word.MatchString(a.Host)) || !word.MatchString(a.User) {
 		return Address{}, fmt.Errorf("%q: expected [USER@]HOST[:PORT]", text)
 	}
 	return a, nil

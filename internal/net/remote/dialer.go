@@ -108,7 +108,8 @@ func (g *gate) pass(ctx context.Context, login func() error) error {
 // one timeout together.
 func (g *gate) record(err error) {
 	now := time.Now()
-	g.err, g.errUntil = err, now
+	g.err = err
+	g.errUntil = now
 	if g.penaltyEnd.Before(now) {
 		g.penaltyEnd = now
 	}
@@ -117,8 +118,10 @@ func (g *gate) record(err error) {
 		g.pause = 0
 	case errors.Is(err, ErrDenied):
 		g.pause = min(max(pauseFactor*g.pause, firstPause), longestPause)
-		g.errUntil, g.penaltyEnd = now.Add(g.pause), g.penaltyEnd.Add(deniedPenalty)
+		g.errUntil = now.Add(g.pause)
+		g.penaltyEnd = g.penaltyEnd.Add(deniedPenalty)
 	case errors.Is(err, ErrHostKey):
-		g.errUntil, g.penaltyEnd = now.Add(firstPause), g.penaltyEnd.Add(hostKeyPenalty)
+		g.errUntil = now.Add(firstPause)
+		g.penaltyEnd = g.penaltyEnd.Add(hostKeyPenalty)
 	}
 }

@@ -66,7 +66,9 @@ func TestRefusedLoginsEarnNoBan(t *testing.T) {
 func TestRetryEndsThePause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var d Dialer
-		web1, web2, accept := Address{Host: "web1"}, Address{Host: "web2"}, func() error { return nil }
+		web1 := Address{Host: "web1"}
+		web2 := Address{Host: "web2"}
+		accept := func() error { return nil }
 		_ = d.gate(web1).pass(t.Context(), func() error { return ErrDenied })
 		if err := d.gate(web1).pass(t.Context(), accept); !errors.Is(err, ErrDenied) {
 			t.Errorf("during the pause: %v", err)
@@ -83,14 +85,16 @@ func TestRetryEndsThePause(t *testing.T) {
 
 func TestDeadServerCostsOneTimeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g, began := new(Dialer).gate(Address{}), time.Now()
+		g := new(Dialer).gate(Address{})
+		began := time.Now()
 		var callers sync.WaitGroup
 		for range 10 {
 			callers.Go(func() {
 				_ = g.pass(t.Context(), func() error { time.Sleep(5 * time.Second); return os.ErrDeadlineExceeded })
 			})
 		}
-		if callers.Wait(); time.Since(began) != 5*time.Second {
+		callers.Wait()
+		if time.Since(began) != 5*time.Second {
 			t.Errorf("ten callers took %v", time.Since(began))
 		}
 		if err := g.pass(t.Context(), func() error { return nil }); err != nil {

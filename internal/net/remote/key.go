@@ -60,7 +60,8 @@ func ReadKey(path string) (Key, error) {
 
 // EnsureKey reads the key at path. If there is none, it makes an Ed25519 key.
 func EnsureKey(path string) (key Key, made bool, err error) {
-	if key, err = ReadKey(path); !errors.Is(err, fs.ErrNotExist) {
+	key, err = ReadKey(path)
+	if !errors.Is(err, fs.ErrNotExist) {
 		return key, false, err
 	}
 	if err := replace(path, []byte(NewKeyText())); err != nil {
@@ -94,7 +95,8 @@ func ReadHostKeys(pattern string) (keys []PublicKey, err error) {
 	paths, _ := filepath.Glob(string(parsed)) // a malformed pattern matches nothing
 	for _, path := range paths {
 		key, keyErr := readHostKey(path)
-		if err = cmp.Or(err, keyErr); keyErr == nil {
+		err = cmp.Or(err, keyErr)
+		if keyErr == nil {
 			keys = append(keys, key)
 		}
 	}

@@ -62,7 +62,8 @@ func TestOpenNamesTheCause(t *testing.T) {
 			}()
 			to, err := ParseAddress(l.Addr().String())
 			must.NoError(t, err)
-			if _, err = new(Dialer).Open(t.Context(), to, host, []PublicKey{host.Public()}); !strings.HasSuffix(fmt.Sprint(err), c.want) {
+			_, err = new(Dialer).Open(t.Context(), to, host, []PublicKey{host.Public()})
+			if !strings.HasSuffix(fmt.Sprint(err), c.want) {
 				t.Errorf("got %v, want %s", err, c.want)
 			}
 		})

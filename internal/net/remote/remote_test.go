@@ -37,7 +37,8 @@ func TestAuthorizeKeepsOtherLines(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []bool{true, false} {
-		if changed, err := Authorize("link", "label", key.Public(), []string{"/bin/x", `a "b"`}); changed != want || err != nil {
+		changed, err := Authorize("link", "label", key.Public(), []string{"/bin/x", `a "b"`})
+		if changed != want || err != nil {
 			t.Errorf("got %t, %v; want %t", changed, err, want)
 		}
 	}

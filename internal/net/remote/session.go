@@ -94,7 +94,8 @@ func tail(r io.Reader, size int) string {
 	for buffer := make([]byte, size); ; {
 		n, err := r.Read(buffer)
 		text = append(text, buffer[:n]...)
-		if text = text[max(0, len(text)-size):]; err != nil {
+		text = text[max(0, len(text)-size):]
+		if err != nil {
 			return string(text)
 		}
 	}
@@ -114,7 +115,8 @@ func (s *Session) keepAlive(conn ssh.Conn) {
 func (s *Session) Read(p []byte) (int, error) {
 	n, err := s.stdout.Read(p)
 	if err != nil {
-		if <-s.ended; s.complaint != "" {
+		<-s.ended
+		if s.complaint != "" {
 			err = StderrError(s.complaint)
 		}
 	}

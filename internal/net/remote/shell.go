@@ -40,7 +40,8 @@ type shellSkipper struct {
 
 func (s *shellSkipper) Read(p []byte) (int, error) {
 	if s.start != nil {
-		s.err, s.start = s.skip(), nil
+		s.err = s.skip()
+		s.start = nil
 	}
 	if s.err != nil {
 		return 0, s.err

@@ -48,7 +48,8 @@ func (s *Succession) Apply(text string, retire bool) (string, error) {
 		if !isOld || !retire {
 			result = append(result, line)
 		}
-		if twin := strings.TrimSpace(strings.Join(options, ",") + " " + s.New.String()); isOld && !slices.Contains(lines, twin) {
+		twin := strings.TrimSpace(strings.Join(options, ",") + " " + s.New.String())
+		if isOld && !slices.Contains(lines, twin) {
 			result = append(result, twin)
 		}
 	}

@@ -64,7 +64,8 @@ func replaceLines(path, lines string, ours func(string) bool) (changed bool, err
 	}
 	var text strings.Builder
 	for line := range strings.Lines(string(old)) {
-		if line = strings.TrimSuffix(line, "\n"); ours(line) {
+		line = strings.TrimSuffix(line, "\n")
+		if ours(line) {
 			text.WriteString(lines)
 			lines = ""
 		} else {

@@ -64,7 +64,8 @@ func TestDaemons(t *testing.T) {
 			t.Fatalf("daemons (-want +got): %v\n%s", err, diff)
 		}
 	}
-	master, backup := daemon(lvs.SyncMaster, 1), daemon(lvs.SyncBackup, 2)
+	master := daemon(lvs.SyncMaster, 1)
+	backup := daemon(lvs.SyncBackup, 2)
 	runs()
 	if err := h.StopDaemon(lvs.SyncMaster); !errors.Is(err, lvs.ErrNoDaemon) {
 		t.Errorf("stop what does not run: %v", err)

@@ -91,7 +91,8 @@ func (c *Client) Ask(ctx context.Context, path string, question, answer any) err
 		c.Close()
 		return err
 	}
-	switch body, err = io.ReadAll(io.LimitReader(response.Body, c.limit+1)); {
+	body, err = io.ReadAll(io.LimitReader(response.Body, c.limit+1))
+	switch {
 	case err != nil:
 		return c.brief(err)
 	case response.StatusCode != http.StatusOK:

@@ -53,9 +53,11 @@ func ReadKey(path string, role Role) (*Key, error) {
 // MakeKeys writes director.key and agent.key into a folder that lacks them, and reports whether it has generated a new
 // directors' key. It never replaces a file.
 func MakeKeys(folder string) (fresh bool, err error) {
-	directorFile, agentFile := filepath.Join(folder, Director.FileName()), filepath.Join(folder, Agent.FileName())
+	directorFile := filepath.Join(folder, Director.FileName())
+	agentFile := filepath.Join(folder, Agent.FileName())
 	key, err := ReadKey(directorFile, Director)
-	if fresh = errors.Is(err, fs.ErrNotExist); fresh {
+	fresh = errors.Is(err, fs.ErrNotExist)
+	if fresh {
 		key = NewKey()
 	} else if err != nil {
 		return false, err

@@ -10,10 +10,12 @@ import (
 
 func TestRotationFailsNoRequest(t *testing.T) {
 	old, fresh := NewKey(), NewKey()
-	server, asker := KeyFile{t.TempDir() + "/key", Director}, KeyFile{t.TempDir() + "/key", Director}
+	server := KeyFile{t.TempDir() + "/key", Director}
+	asker := KeyFile{t.TempDir() + "/key", Director}
 	must.NoError(t, errors.Join(old.write(server.Path), old.write(asker.Path)))
 	address := serve(t, server, says("true"))
-	member, removed := NewClient(asker, Director, address, 100), NewClient(old, Director, address, 100)
+	member := NewClient(asker, Director, address, 100)
+	removed := NewClient(old, Director, address, 100)
 	defer member.Close()
 	defer removed.Close()
 	ask := func(c *Client) error { return c.Ask(t.Context(), "/", nil, new(bool)) }

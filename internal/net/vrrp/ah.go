@@ -25,7 +25,8 @@ const (
 func wrapAH(advert []byte, source, to netip.Addr, sequence uint32, password [authSize]byte, ttl byte, withTTL bool) []byte {
 	id := uint16(sequence) | 1 // the kernel would replace an ID of 0, and invalidate the ICV
 	ah := make([]byte, ahSize)
-	ah[0], ah[1] = Protocol, ahSize/4-2
+	ah[0] = Protocol
+	ah[1] = ahSize/4 - 2
 	copy(ah[4:], source.AsSlice())
 	binary.BigEndian.PutUint32(ah[8:], sequence)
 	b := append(append(ipv4Header(protocolAH, ahSize+len(advert), id, source, to), ah...), advert...)

@@ -72,7 +72,8 @@ func TestSealUnicast(t *testing.T) {
 	must.NoError(t, err)
 	advert := unwrapAH(theirs)
 	instance := &Instance{Expected: Expected{Password: [8]byte([]byte("secret12"))}}
-	if ours := newRouter(instance).ahDatagrams(advert, a, b); len(ours) != 1 || hex.EncodeToString(ours[0]) != unicastByKeepalived {
+	ours := newRouter(instance).ahDatagrams(advert, a, b)
+	if len(ours) != 1 || hex.EncodeToString(ours[0]) != unicastByKeepalived {
 		t.Errorf("sealed %x, want %s", ours, unicastByKeepalived)
 	}
 	theirs[ttlOffset]--

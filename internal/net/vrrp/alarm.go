@@ -69,7 +69,11 @@ func (w *detector) observe(now time.Time, source netip.Addr, a *Advert, refused,
 		s = &sender{first: now}
 		w.senders[source] = s
 	}
-	s.last, s.interval, s.priority, s.refused, s.addressError = now, a.Interval, a.Priority, refused, addresses
+	s.last = now
+	s.interval = a.Interval
+	s.priority = a.Priority
+	s.refused = refused
+	s.addressError = addresses
 	s.mismatch = mismatch
 }
 
@@ -124,7 +128,8 @@ func (w *detector) diagnose(p Problem, now time.Time, m *Machine, since time.Tim
 	case p == OtherAddresses:
 		for _, addr := range w.sorted() {
 			if s := w.senders[addr]; s.addressError != "" && s.refused == "" {
-				if advice = "make virtual_ipaddress the same on all directors"; s.mismatch.Foreign {
+				advice = "make virtual_ipaddress the same on all directors"
+				if s.mismatch.Foreign {
 					advice = "if it belongs to another cluster, give ours another virtual_router_id; otherwise " + advice
 				}
 				return fmt.Sprintf("%s is MASTER with different addresses: %s", addr, s.addressError), advice

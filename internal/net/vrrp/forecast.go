@@ -13,9 +13,11 @@ func Faults(instances []Instance, in Inputs) [][]string {
 		x.collectFaults()
 		r.routers = append(r.routers, x)
 	}
-	ofGroup, all := r.groupFaults(), make([][]string, len(instances))
+	ofGroup := r.groupFaults()
+	all := make([][]string, len(instances))
 	for i, x := range r.routers {
-		if all[i] = x.faults; all[i] == nil && ofGroup[x.SyncGroup] != "" {
+		all[i] = x.faults
+		if all[i] == nil && ofGroup[x.SyncGroup] != "" {
 			all[i] = []string{"sync group " + x.SyncGroup + ": " + ofGroup[x.SyncGroup]}
 		}
 	}

@@ -30,7 +30,8 @@ func TestGroup(t *testing.T) {
 	b.Start(now)
 	n := 0
 	drive(2*time.Second, func() {
-		if n++; n%50 == 0 { // another router is MASTER for b only
+		n++
+		if n%50 == 0 { // another router is MASTER for b only
 			b.Receive(now, advert, addr("192.0.2.2"))
 		}
 	})

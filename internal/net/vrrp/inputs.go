@@ -71,7 +71,8 @@ func (r *Runner) apply(in Inputs, reloaded bool) {
 }
 
 func (r *Runner) setPriority(x *router, priority int) {
-	was, state := x.machine.Priority(), x.machine.State()
+	was := x.machine.Priority()
+	state := x.machine.State()
 	x.machine.SetPriority(priority)
 	if now := x.machine.Priority(); now != was {
 		r.options.OnChange(Change{At: time.Now(), Name: x.Name, From: state, To: state, Priority: now, Notice: NewPriority, Why: fmt.Sprintf("from %d to %d", was, now)})
@@ -87,7 +88,8 @@ func (x *router) collectFaults() {
 		x.faults = append(x.faults, charset.Readable(reason))
 	}
 	slices.Sort(x.faults)
-	x.machine.failed, x.machine.waiting = len(x.faults) > 0, x.tracked.Waiting
+	x.machine.failed = len(x.faults) > 0
+	x.machine.waiting = x.tracked.Waiting
 }
 
 // groupFaults returns one fault of each sync group that has any.

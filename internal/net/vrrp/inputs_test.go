@@ -18,7 +18,9 @@ import (
 // member returns VI_n, which has VRID n and an address of its own.
 func member(n byte, priority int, group string) Instance {
 	in := instance(priority)
-	in.Name, in.VRID, in.SyncGroup = fmt.Sprintf("VI_%d", n), n, group
+	in.Name = fmt.Sprintf("VI_%d", n)
+	in.VRID = n
+	in.SyncGroup = group
 	in.Addresses = []netip.Addr{netip.AddrFrom4([4]byte{192, 0, 2, 100 + n})}
 	return in
 }
@@ -94,7 +96,8 @@ func TestInputs(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var events, others []string
 				s := &segment{}
-				h, peer := newHost(s, "h", 1, time.Now(), &events), newHost(s, "peer", 2, time.Now(), &others)
+				h := newHost(s, "h", 1, time.Now(), &events)
+				peer := newHost(s, "peer", 2, time.Now(), &others)
 				defer h.stop()
 				defer peer.stop()
 				c.run(h, peer)

@@ -26,7 +26,8 @@ type offer struct {
 // setLastResort records whether the given priority is LastResort, which means that the router holds the VIPs only while no
 // other will. It returns the priority to advertise, which is at least 1.
 func (m *Machine) setLastResort(priority int) int {
-	if m.lastResort = priority == LastResort; !m.lastResort {
+	m.lastResort = priority == LastResort
+	if !m.lastResort {
 		m.offer = offer{}
 	}
 	return max(priority, 1)

@@ -20,7 +20,9 @@ func newWire(s Settings, intervals ...time.Duration) *wire {
 	w := &wire{now: dawn}
 	for host := range w.hosts {
 		for _, s.Interval = range intervals {
-			s.Priority, s.DownAdverts, s.Source = 150-50*host, 3, netip.AddrFrom4([4]byte{192, 0, 2, byte(2 - host)})
+			s.Priority = 150 - 50*host
+			s.DownAdverts = 3
+			s.Source = netip.AddrFrom4([4]byte{192, 0, 2, byte(2 - host)})
 			w.hosts[host] = append(w.hosts[host], NewMachine(s))
 		}
 		NewGroup(w.hosts[host]...)
@@ -43,7 +45,10 @@ func (w *wire) setPriority(host, priority int) {
 // run lets a minute pass, and returns the host that is MASTER of everything, or -1.
 func (w *wire) run() int {
 	const step = 10 * time.Millisecond
-	w.takeovers, w.unheld, w.unrenewed, w.renewed = 0, 0, 0, w.now
+	w.takeovers = 0
+	w.unheld = 0
+	w.unrenewed = 0
+	w.renewed = w.now
 	for range time.Minute / step {
 		w.now = w.now.Add(step)
 		for _, machines := range w.hosts {

@@ -10,7 +10,8 @@ import (
 // checkLink opens a virtual router's sockets, or records why its interface is not usable.
 func (r *Runner) checkLink(x *router) {
 	link := r.links[x.Interface]
-	x.index, x.linkFault = link.Index, ""
+	x.index = link.Index
+	x.linkFault = ""
 	x.machine.settings.Source = r.source(x)
 	err := r.usable(x, link)
 	if err == nil {

@@ -199,7 +199,10 @@ func (m *Machine) follow(now time.Time, a *Advert) {
 	if m.settings.Version == 3 {
 		m.lastAdvert.Interval = a.Interval
 	}
-	m.ready, m.extraWait, m.masterResigned, m.preempting = false, false, false, false
+	m.ready = false
+	m.extraWait = false
+	m.masterResigned = false
+	m.preempting = false
 	m.due = now.Add(m.downInterval())
 }
 
@@ -256,7 +259,8 @@ func (m *Machine) Tick(now time.Time) {
 		m.tryMaster(now, why)
 	case Master:
 		m.sendPeriodic(now)
-		if m.due = m.due.Add(m.settings.Interval); m.due.Before(now) {
+		m.due = m.due.Add(m.settings.Interval)
+		if m.due.Before(now) {
 			m.due = now.Add(m.settings.Interval)
 		}
 	}
@@ -298,7 +302,10 @@ func (m *Machine) send(priority uint8) {
 func (m *Machine) become(s State, why string) {
 	m.actions = append(m.actions, Action{Kind: Become, From: m.state, To: s, Why: why})
 	m.state = s
-	m.preemptSince, m.extraWait, m.masterResigned, m.preempting = time.Time{}, false, false, false
+	m.preemptSince = time.Time{}
+	m.extraWait = false
+	m.masterResigned = false
+	m.preempting = false
 	if s != Master {
 		m.ready = false
 	}
@@ -350,7 +357,8 @@ func (m *Machine) Stop() {
 		m.send(0)
 	}
 	m.actions = append(m.actions, Action{Kind: Become, From: m.state, To: Init, Why: "stopped"})
-	m.state, m.due = Init, time.Time{}
+	m.state = Init
+	m.due = time.Time{}
 }
 
 // reconfigure applies the settings from a reload. The timers keep running, and what the trackers have added to or taken
@@ -358,7 +366,8 @@ func (m *Machine) Stop() {
 func (m *Machine) reconfigure(s Settings) {
 	added := m.priority - m.settings.Priority
 	m.settings = s
-	if m.priority = s.Priority; s.Priority != OwnerPriority {
+	m.priority = s.Priority
+	if s.Priority != OwnerPriority {
 		m.priority = min(max(s.Priority+added, 1), OwnerPriority-1)
 	}
 	if m.state == Master {

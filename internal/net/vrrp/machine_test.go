@@ -61,7 +61,8 @@ func play(t *testing.T, m *Machine, events string) string {
 		case "hear":
 			priority, err := strconv.ParseUint(words[2], 10, 8)
 			must.NoError(t, err)
-			source, interval := "192.0.2.2", m.settings.Interval
+			source := "192.0.2.2"
+			interval := m.settings.Interval
 			if len(words) > 3 {
 				source = words[3]
 			}
@@ -210,7 +211,10 @@ func TestMachine(t *testing.T) {
 		},
 		{"stopped", v2, "0 begin\n3700\n3800 stop\n9000", "0 BACKUP\n3609 send 100\n3609 MASTER\n3800 send 0\n3800 INIT"},
 		{
-			"version 3 follows the master's interval", with(func(s *Settings) { s.Version, s.Interval = 3, 100*time.Millisecond }),
+			"version 3 follows the master's interval", with(func(s *Settings) {
+				s.Version = 3
+				s.Interval = 100 * time.Millisecond
+			}),
 			"0 begin\n100 hear 150 192.0.2.2 200ms\n900",
 			"0 BACKUP\n822 send 100\n822 MASTER",
 		},

@@ -7,7 +7,8 @@ import (
 )
 
 func TestMismatch(t *testing.T) {
-	vips, peer := []netip.Addr{addr("192.0.2.100"), addr("192.0.2.101")}, addr("192.0.2.2")
+	vips := []netip.Addr{addr("192.0.2.100"), addr("192.0.2.101")}
+	peer := addr("192.0.2.2")
 	ours := Expected{VRID: 51, Version: 2, Interval: time.Second, Addresses: vips, Auth: AuthPass, Password: [8]byte{'a'}}
 	for name, row := range map[string]struct {
 		change func(*Advert, *Datagram)
@@ -22,7 +23,10 @@ func TestMismatch(t *testing.T) {
 		"interval":     {func(a *Advert, _ *Datagram) { a.Interval *= 2 }, Mismatch{peer, false, "advert_int", "1s", "2s"}},
 		"unicast":      {func(_ *Advert, d *Datagram) { d.Destination = addr("192.0.2.1") }, Mismatch{peer, false, "unicast_peer", "multicast", "unicast"}},
 		"another cluster with its own password": {
-			func(a *Advert, _ *Datagram) { a.Addresses, a.Password[0] = []netip.Addr{addr("192.0.2.200")}, 'b' },
+			func(a *Advert, _ *Datagram) {
+				a.Addresses = []netip.Addr{addr("192.0.2.200")}
+				a.Password[0] = 'b'
+			},
 			Mismatch{peer, true, "virtual_ipaddress", "192.0.2.101", "192.0.2.200"},
 		},
 	} {

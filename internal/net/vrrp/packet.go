@@ -51,9 +51,12 @@ type Advert struct {
 func (a *Advert) Marshal(source, destination netip.Addr, pseudo bool) []byte {
 	b := make([]byte, headerSize, headerSize+16*len(a.Addresses)+authSize)
 	b[0] = byte(a.Version<<versionShift | typeAdvert)
-	b[1], b[2], b[3] = a.VRID, a.Priority, byte(len(a.Addresses))
+	b[1] = a.VRID
+	b[2] = a.Priority
+	b[3] = byte(len(a.Addresses))
 	if a.Version == 2 {
-		b[4], b[5] = byte(a.Auth), byte(a.Interval/time.Second)
+		b[4] = byte(a.Auth)
+		b[5] = byte(a.Interval / time.Second)
 	} else {
 		binary.BigEndian.PutUint16(b[4:], uint16(a.Interval/centisecond)&intervalMask3)
 	}
@@ -107,7 +110,8 @@ func Parse(b []byte, size int) (*Advert, error) {
 		a.Addresses = append(a.Addresses, addr)
 	}
 	if a.Version == 2 {
-		a.Auth, a.Interval = AuthType(b[4]), time.Duration(b[5])*time.Second
+		a.Auth = AuthType(b[4])
+		a.Interval = time.Duration(b[5]) * time.Second
 		copy(a.Password[:], b[want-authSize:])
 	} else {
 		a.Interval = time.Duration(binary.BigEndian.Uint16(b[4:])&intervalMask3) * centisecond

@@ -50,7 +50,8 @@ func TestKeepalivedAdverts(t *testing.T) {
 
 func TestChecksum(t *testing.T) {
 	t.Parallel()
-	four, six := []netip.Addr{addr("192.0.2.100"), addr("192.0.2.101")}, []netip.Addr{addr("fe80::100"), addr("2001:db8::100")}
+	four := []netip.Addr{addr("192.0.2.100"), addr("192.0.2.101")}
+	six := []netip.Addr{addr("fe80::100"), addr("2001:db8::100")}
 	for _, c := range []struct {
 		name        string
 		advert      Advert

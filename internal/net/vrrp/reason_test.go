@@ -22,7 +22,8 @@ func TestReason(t *testing.T) {
 		"owner":         {255, "1", Preempted},
 	} {
 		m := NewMachine(instance(c.priority).Settings)
-		if play(t, m, "0 begin\n"+c.events); m.reason != c.want {
+		play(t, m, "0 begin\n"+c.events)
+		if m.reason != c.want {
 			t.Errorf("%s: %d, want %d", name, m.reason, c.want)
 		}
 	}
@@ -31,7 +32,8 @@ func TestReason(t *testing.T) {
 func TestLastHeaderFault(t *testing.T) {
 	for fault, want := range map[Fault]Fault{FaultTTL: FaultTTL, FaultVersion: FaultVersion, FaultChecksum: FaultChecksum, FaultAuth: ""} {
 		var s Stats
-		if s.count(fault); s.LastHeaderFault != want {
+		s.count(fault)
+		if s.LastHeaderFault != want {
 			t.Errorf("%s: %q, want %q", fault, s.LastHeaderFault, want)
 		}
 	}
@@ -39,8 +41,10 @@ func TestLastHeaderFault(t *testing.T) {
 
 func TestOnInvalid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, got := &segment{}, make(chan string, 100)
-		ours, theirs := newHost(s, "ours", 1, time.Now(), new([]string)), newHost(s, "theirs", 2, time.Now(), new([]string))
+		s := &segment{}
+		got := make(chan string, 100)
+		ours := newHost(s, "ours", 1, time.Now(), new([]string))
+		theirs := newHost(s, "theirs", 2, time.Now(), new([]string))
 		defer ours.stop()
 		defer theirs.stop()
 		ours.loop.Do(func() {

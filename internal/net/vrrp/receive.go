@@ -97,7 +97,8 @@ func wrongTTL(got, low, high int) error {
 func (e *Expected) checkTTL(d *Datagram, _ *Advert) error {
 	low, high := maxTTL, maxTTL
 	if len(e.Peers) > 0 {
-		low, high = 0, maxTTL
+		low = 0
+		high = maxTTL
 		if i := slices.IndexFunc(e.Peers, func(p Peer) bool { return p.Addr == d.Source }); i >= 0 {
 			low, high = e.Peers[i].MinTTL, e.Peers[i].MaxTTL
 		}

@@ -9,7 +9,9 @@ import (
 
 func TestCheck(t *testing.T) {
 	t.Parallel()
-	peer, all, vip := addr("192.0.2.2"), addr("224.0.0.18"), addr("192.0.2.100")
+	peer := addr("192.0.2.2")
+	all := addr("224.0.0.18")
+	vip := addr("192.0.2.100")
 	expected := Expected{Version: 2, VRID: 51, Interval: time.Second, Addresses: []netip.Addr{vip}, Auth: AuthPass, Password: [8]byte{'s'}}
 	type change struct {
 		expected func(*Expected)

@@ -16,7 +16,11 @@ func TestRestate(t *testing.T) {
 		defer h.stop()
 		router := func(name string, vrid uint8, group, device string, interval time.Duration) Instance {
 			i := instance(100)
-			i.Name, i.VRID, i.SyncGroup, i.Interface, i.Settings.Interval = name, vrid, group, device, interval
+			i.Name = name
+			i.VRID = vrid
+			i.SyncGroup = group
+			i.Interface = device
+			i.Settings.Interval = interval
 			return i
 		}
 		old := []Instance{router("M", 1, "G", "eth0", time.Second), router("B", 2, "", "eth0", time.Minute), router("F", 3, "", "eth9", time.Second)}

@@ -325,7 +325,8 @@ func (r *Runner) status(clearStats bool) []Status {
 				Faults: slices.Clone(x.faults), Alarms: x.detector.list(), LastAdvert: x.machine.LastAdvert(), Reason: x.machine.reason, Stats: x.stats,
 			}
 			s.Stats.Faults = maps.Clone(x.stats.Faults)
-			s.Source, s.Interface = r.source(x), charset.Readable(x.Interface)
+			s.Source = r.source(x)
+			s.Interface = charset.Readable(x.Interface)
 			if x.machine.handover.inEffect(time.Now()) {
 				s.Handover = x.machine.handover
 			}

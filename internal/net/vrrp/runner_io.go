@@ -158,7 +158,8 @@ func (r *Runner) observe(x *router, d *Datagram, a *Advert, fault *ParseError) {
 			return
 		}
 		size := d.Source.BitLen() / 8
-		if a, _ = Parse(d.Payload, size); a == nil {
+		a, _ = Parse(d.Payload, size)
+		if a == nil {
 			return
 		}
 		refused = fmt.Sprintf("%s: %s", fault.Kind, fault.Reason)

@@ -34,7 +34,9 @@ func TestOwnTogether(t *testing.T) {
 		var all []Instance
 		for i := range 100 {
 			in := instance(100)
-			in.Name, in.VRID, in.SyncGroup = fmt.Sprintf("VI_%d", i), uint8(i+1), "VG"
+			in.Name = fmt.Sprintf("VI_%d", i)
+			in.VRID = uint8(i + 1)
+			in.SyncGroup = "VG"
 			all = append(all, in)
 		}
 		r.Set(all, Inputs{Links: map[string]Link{"eth0": {Up: true, IPv4: end.address}}})

@@ -15,11 +15,13 @@ func TestReceived(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var events []string
 			s := &segment{}
-			high, low := newHost(s, "high", 1, time.Now(), &events), newHost(s, "low", 2, time.Now(), &events)
+			high := newHost(s, "high", 1, time.Now(), &events)
+			low := newHost(s, "low", 2, time.Now(), &events)
 			defer high.stop()
 			defer low.stop()
 			listener := instance(100)
-			listener.Auth, listener.DownAdverts = auth, 10
+			listener.Auth = auth
+			listener.DownAdverts = 10
 			high.set(instance(150))
 			low.set(listener)
 			time.Sleep(6 * time.Second)

@@ -137,7 +137,8 @@ func live(t *testing.T, want string, what func(high, low *host)) {
 		var events []string
 		s := &segment{}
 		begin := time.Now()
-		high, low := newHost(s, "high", 1, begin, &events), newHost(s, "low", 2, begin, &events)
+		high := newHost(s, "high", 1, begin, &events)
+		low := newHost(s, "low", 2, begin, &events)
 		high.set(instance(150))
 		low.set(instance(100))
 		what(high, low)
@@ -280,7 +281,8 @@ func TestReload(t *testing.T) {
 	want = strings.Replace(want, "7609", "5609 low VI_2 MASTER\n5609 high eth0: received an advert for virtual router 52 from 192.0.2.2; this host has no such virtual router\n7609", 1)
 	live(t, want, func(high, low *host) {
 		second := instance(100)
-		second.Name, second.VRID = "VI_2", 52
+		second.Name = "VI_2"
+		second.VRID = 52
 		time.Sleep(2 * time.Second)
 		low.set(second, instance(100))
 		time.Sleep(6 * time.Second)

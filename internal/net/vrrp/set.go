@@ -18,12 +18,14 @@ func (r *Runner) Set(instances []Instance, in Inputs) {
 		r.routers = nil
 		kept := map[*router]bool{}
 		for _, i := range instances {
-			i.Expected.Version, i.Expected.Interval = i.Settings.Version, i.Settings.Interval
+			i.Expected.Version = i.Settings.Version
+			i.Expected.Interval = i.Settings.Interval
 			x := old[i.identity()]
 			if x == nil || kept[x] {
 				x = newRouter(&i)
 			} else {
-				x.Instance, kept[x] = i, true
+				x.Instance = i
+				kept[x] = true
 				x.machine.reconfigure(i.Settings)
 			}
 			r.routers = append(r.routers, x)

@@ -32,15 +32,18 @@ const (
 
 // Listen opens a raw VRRP socket on an interface, for IPv4 or IPv6. It joins no multicast group.
 func Listen(ctx context.Context, at SocketKey) (_ *Socket, err error) {
-	isIPv6, ttl := at.IPv6, cmp.Or(at.TTL, maxTTL)
+	isIPv6 := at.IPv6
+	ttl := cmp.Or(at.TTL, maxTTL)
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("VRRP on %s: %w", at.where(), err)
 		}
 	}()
-	network, any := fmt.Sprintf("ip4:%d", Protocol), "0.0.0.0"
+	network := fmt.Sprintf("ip4:%d", Protocol)
+	any := "0.0.0.0"
 	if isIPv6 {
-		network, any = fmt.Sprintf("ip6:%d", Protocol), "::"
+		network = fmt.Sprintf("ip6:%d", Protocol)
+		any = "::"
 	}
 	on, conn, err := listenOn(ctx, at, network, any)
 	if err != nil {
@@ -76,7 +79,8 @@ func listenOn(ctx context.Context, at SocketKey, network, address string) (*net.
 		var failed error
 		level, transparent := unix.SOL_IP, unix.IP_TRANSPARENT
 		if strings.HasPrefix(network, "ip6") {
-			level, transparent = unix.SOL_IPV6, unix.IPV6_TRANSPARENT
+			level = unix.SOL_IPV6
+			transparent = unix.IPV6_TRANSPARENT
 		}
 		err := raw.Control(func(fd uintptr) {
 			failed = errors.Join(os.NewSyscallError("SO_BINDTODEVICE", unix.BindToDevice(int(fd), at.Device)),
@@ -124,13 +128,17 @@ func (w *Socket) Receive() (*Datagram, error) {
 	var err error
 	if w.v6 != nil {
 		var about *ipv6.ControlMessage
-		if n, about, from, err = w.v6.ReadFrom(buffer); err == nil && about != nil {
-			d.TTL, destination = about.HopLimit, about.Dst
+		n, about, from, err = w.v6.ReadFrom(buffer)
+		if err == nil && about != nil {
+			d.TTL = about.HopLimit
+			destination = about.Dst
 		}
 	} else {
 		var about *ipv4.ControlMessage
-		if n, about, from, err = w.v4.ReadFrom(buffer); err == nil && about != nil {
-			d.TTL, destination = about.TTL, about.Dst
+		n, about, from, err = w.v4.ReadFrom(buffer)
+		if err == nil && about != nil {
+			d.TTL = about.TTL
+			destination = about.Dst
 		}
 	}
 	if err != nil {
@@ -142,7 +150,8 @@ func (w *Socket) Receive() (*Datagram, error) {
 		return nil, fmt.Errorf("a datagram from %q: %w", host, err)
 	}
 	d.Destination, _ = netip.AddrFromSlice(destination)
-	d.Source, d.Destination = d.Source.Unmap(), d.Destination.Unmap()
+	d.Source = d.Source.Unmap()
+	d.Destination = d.Destination.Unmap()
 	d.Payload = buffer[:n]
 	return d, nil
 }

@@ -79,7 +79,10 @@ func (w *VMACSocket) frame(payload []byte, source, to netip.Addr, group MAC) ([]
 // ipv4Header returns the IPv4 header for an advert of the given length, with a zero checksum.
 func ipv4Header(protocol byte, length int, id uint16, source, to netip.Addr) []byte {
 	b := make([]byte, ipHeaderSize, ipHeaderSize+length)
-	b[0], b[1], b[8], b[9] = 0x45, trafficClass, maxTTL, protocol
+	b[0] = 0x45
+	b[1] = trafficClass
+	b[8] = maxTTL
+	b[9] = protocol
 	binary.BigEndian.PutUint16(b[2:], uint16(cap(b)))
 	binary.BigEndian.PutUint16(b[4:], id)
 	copy(b[12:], source.AsSlice())

@@ -13,7 +13,10 @@ func TestGroupAfterSplit(t *testing.T) {
 	const interval = 100 * time.Millisecond
 	now := dawn.Add(time.Second)
 	masters := func(s Settings) []*Machine {
-		s.Version, s.Interval, s.DownAdverts, s.HigherSend = 3, interval, 3, true
+		s.Version = 3
+		s.Interval = interval
+		s.DownAdverts = 3
+		s.HigherSend = true
 		members := []*Machine{NewMachine(s), NewMachine(s)}
 		NewGroup(members...)
 		for _, m := range members {
@@ -28,7 +31,8 @@ func TestGroupAfterSplit(t *testing.T) {
 		return members
 	}
 	high, low := addr("192.0.2.1"), addr("192.0.2.2")
-	winners, losers := masters(Settings{Priority: 150, Source: high}), masters(Settings{Priority: 100, Source: low})
+	winners := masters(Settings{Priority: 150, Source: high})
+	losers := masters(Settings{Priority: 100, Source: low})
 	losers[0].Receive(now, &Advert{Version: 3, Priority: 150, Interval: interval}, high)
 	for i, winner := range winners {
 		for _, action := range losers[i].TakeActions() {

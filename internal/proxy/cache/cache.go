@@ -91,7 +91,8 @@ func (c *Cache) drop(b *body) {
 	if b == nil {
 		return
 	}
-	if b.holders--; b.holders == 0 {
+	b.holders--
+	if b.holders == 0 {
 		c.used -= int64(cap(b.data))
 	}
 }
@@ -109,7 +110,8 @@ func (c *Cache) add(e *entry) {
 		return
 	}
 	r := c.resource(e.address)
-	r.entries, e.place = append(r.entries, e), c.recent.PushFront(e)
+	r.entries = append(r.entries, e)
+	e.place = c.recent.PushFront(e)
 	if e.body != nil {
 		e.body.holders++
 	}
@@ -134,7 +136,8 @@ func (c *Cache) removeWhere(a address, match func(*entry) bool) (n int) {
 			if !match(e) {
 				continue
 			}
-			if c.remove(e); e.body != nil {
+			c.remove(e)
+			if e.body != nil {
 				n++
 			}
 		}

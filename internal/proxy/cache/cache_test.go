@@ -37,7 +37,8 @@ func run(t *testing.T, name string, test func(*rig)) {
 			r.actions.Cache = &model.Cache{TTL: time.Hour}
 			r.cache.Resize(1 << 20)
 			test(r)
-			if _, err := r.cache.Purge(Filter{All: true}); err != nil || r.cache.used != 0 || len(r.cache.resources) != 0 {
+			_, err := r.cache.Purge(Filter{All: true})
+			if err != nil || r.cache.used != 0 || len(r.cache.resources) != 0 {
 				t.Errorf("after a purge, %d bytes and %d resources are left: %v", r.cache.used, len(r.cache.resources), err)
 			}
 		})
@@ -75,7 +76,8 @@ func (r *rig) serve(w message.ResponseWriter, url, headers string) string {
 	}
 	request.Path, _ = route.CleanPath(q.Path)
 	addHeaders(&request.Header, headers)
-	q.Header, request.Fields = request.Header, request.Header
+	q.Header = request.Header
+	request.Fields = request.Header
 	defer request.Text.Reset()
 	defer func() { r.status.Store(&q.CacheStatus) }()
 	return r.cache.Serve(w, request)
@@ -104,7 +106,8 @@ func (r *rig) expect(headers, want string) {
 
 // together sends requests a millisecond apart, and returns their results and the whole seconds until the last.
 func (r *rig) together(headers ...string) string {
-	results, began := make([]string, len(headers)), time.Now()
+	results := make([]string, len(headers))
+	began := time.Now()
 	var all sync.WaitGroup
 	for i, h := range headers {
 		all.Go(func() { results[i] = r.fetch(page, h) })
@@ -165,7 +168,8 @@ func TestWhoSharesAResponse(t *testing.T) {
 		{"an event stream", "Content-Type: text/event-stream", "", "", false},
 	} {
 		setUp := func(r *rig) {
-			r.response, r.actions.RequestEdits = row.response, []route.Edit{{Name: "X-Place"}, {Name: "X-Real-Ip"}}
+			r.response = row.response
+			r.actions.RequestEdits = []route.Edit{{Name: "X-Place"}, {Name: "X-Real-Ip"}}
 		}
 		want := map[bool]string{true: "hit 200 1", false: "miss 200 2"}[row.shared]
 		run(t, row.name, func(r *rig) {
@@ -175,7 +179,8 @@ func TestWhoSharesAResponse(t *testing.T) {
 		})
 		run(t, row.name+", at once", func(r *rig) {
 			setUp(r)
-			if got := r.together(row.first, row.second); !row.shared && !strings.Contains(got, want) && row.name != "a reload" {
+			got := r.together(row.first, row.second)
+			if !row.shared && !strings.Contains(got, want) && row.name != "a reload" {
 				r.Errorf("got %s", got)
 			}
 		})
@@ -228,7 +233,8 @@ func TestWaiting(t *testing.T) {
 		r.response += "|Content-Length: 2"
 		r.server = func(w message.ResponseWriter, _ *message.Request) {
 			fmt.Fprint(w, "o")
-			if time.Sleep(time.Second); r.fetches.Load() == 1 {
+			time.Sleep(time.Second)
+			if r.fetches.Load() == 1 {
 				panic(http.ErrAbortHandler)
 			}
 			fmt.Fprint(w, "k")

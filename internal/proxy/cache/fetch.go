@@ -36,7 +36,8 @@ func (c *Cache) begin(l *lookup, visitor identity, stored *entry, vary message.H
 		f.selecting = append(f.selecting, l.selecting([]string{field.Name})...)
 	}
 	if stored != nil && stored.hasValidator() && stored.status == http.StatusOK && !isPartial(l.Header) {
-		f.stale, f.whole = stored, true
+		f.stale = stored
+		f.whole = true
 		stored.body.holders++
 	}
 	if stored != nil && stored.mayStandIn(l.Request, f.sent) {
@@ -73,7 +74,8 @@ func (f *fetch) serverRequest() *message.Request {
 	r.Header = slices.Clone(r.Header)
 	for _, names := range [...][2]string{{"If-None-Match", "Etag"}, {"If-Modified-Since", "Last-Modified"}} {
 		condition, validator := names[0], names[1]
-		if r.Header.Del(condition); f.stale != nil && f.stale.header.Has(validator) {
+		r.Header.Del(condition)
+		if f.stale != nil && f.stale.header.Has(validator) {
 			r.Header.Add(condition, f.stale.header.Get(validator))
 		}
 	}
@@ -102,7 +104,8 @@ func (f *fetch) store(e *entry) {
 // or a condition, says nothing about the stored response or the next one.
 func (f *fetch) pass(status int) {
 	marker := f.newEntry()
-	marker.born, marker.lifetime = time.Now(), passTime
+	marker.born = time.Now()
+	marker.lifetime = passTime
 	marker.measure()
 	c := f.cache
 	c.mu.Lock()
@@ -119,7 +122,8 @@ func (f *fetch) pass(status int) {
 // wake ends the wait for this fetch. The caller holds the lock.
 func (f *fetch) wake(unusable bool) {
 	if f.awaitable {
-		f.awaitable, f.unusable = false, unusable
+		f.awaitable = false
+		f.unusable = unusable
 		close(f.decided)
 	}
 }

@@ -42,13 +42,16 @@ func (f *fill) WriteHeader(status int) {
 		f.standBack()
 		return
 	}
-	if f.confirmed = status == http.StatusNotModified && f.stale != nil; f.confirmed {
-		f.collects, f.Route.CacheStatus = true, "REVALIDATED"
+	f.confirmed = status == http.StatusNotModified && f.stale != nil
+	if f.confirmed {
+		f.collects = true
+		f.Route.CacheStatus = "REVALIDATED"
 		f.refresh()
 		return
 	}
 	e := f.newEntry()
-	e.status, e.header = status, f.Header().Clone()
+	e.status = status
+	e.header = f.Header().Clone()
 	length, err := strconv.ParseInt(e.header.Get("Content-Length"), 10, 64)
 	if err != nil || length < 0 || status == http.StatusNoContent {
 		length = -1
@@ -66,8 +69,11 @@ func (f *fill) WriteHeader(status int) {
 
 // refresh updates the stale entry with the headers of a 304 (RFC 9111, Section 3.2). They may forbid storing it again.
 func (f *fill) refresh() {
-	e, update := f.newEntry(), slices.Clone(*f.Header())
-	e.status, e.header, e.body = f.stale.status, slices.Clone(f.stale.header), f.stale.body
+	e := f.newEntry()
+	update := slices.Clone(*f.Header())
+	e.status = f.stale.status
+	e.header = slices.Clone(f.stale.header)
+	e.body = f.stale.body
 	for _, name := range []string{"Content-Length", "Content-Encoding", "Content-Range", "Content-Md5", "Etag"} { // the body stays as it is
 		update.Del(name)
 	}
@@ -75,7 +81,8 @@ func (f *fill) refresh() {
 	e.header.Del("Date")
 	e.header.Update(update)
 	e.header = e.header.Clone() // or each refresh would keep the text of an earlier one
-	if f.entry = e; e.describe(f.Request, f.sent) {
+	f.entry = e
+	if e.describe(f.Request, f.sent) {
 		f.store(e)
 	} else {
 		f.pass(e.status)
@@ -108,12 +115,14 @@ func (f *fill) keep(p []byte) {
 		return
 	}
 	f.cache.release(f.body)
-	f.entry, f.body = nil, nil
+	f.entry = nil
+	f.body = nil
 	f.pass(f.status)
 }
 
 func (f *fill) Flush() error {
-	if f.WriteHeader(http.StatusOK); f.collects {
+	f.WriteHeader(http.StatusOK)
+	if f.collects {
 		return nil
 	}
 	return f.client.Flush()

@@ -70,14 +70,17 @@ func (e *entry) describe(r *Request, sent time.Time) bool {
 		return false
 	}
 	if lifetime == unset {
-		if lifetime = r.Actions.Cache.LifetimeOf(e.status); lifetime == 0 {
+		lifetime = r.Actions.Cache.LifetimeOf(e.status)
+		if lifetime == 0 {
 			return false
 		}
 		if static {
 			e.audience = max(e.audience, known) // an anonymous visitor got it, and browsers send their cookies with everything
 		}
 	}
-	e.lifetime, e.selecting, e.mustRevalidate = lifetime, r.selecting(vary), d.mustRevalidate
+	e.lifetime = lifetime
+	e.selecting = r.selecting(vary)
+	e.mustRevalidate = d.mustRevalidate
 	return e.fresh(now) || e.hasValidator()
 }
 

@@ -56,7 +56,8 @@ func (c *Cache) Serve(w message.ResponseWriter, r *Request) string {
 		}
 		select {
 		case <-other.decided: // the next lookup judges its response like any other
-			l.maxAge, l.mayWait = unset, !other.unusable
+			l.maxAge = unset
+			l.mayWait = !other.unusable
 		case <-timeout:
 			l.mayWait = false
 		case <-r.Context.Done():
@@ -88,32 +89,41 @@ func (l *lookup) matches(e *entry) bool { return e.variant == l.variant && l.sel
 // find returns a response, whose body the caller must release, or else a fetch to wait for, or else a fetch to run. It
 // returns nothing for a request that the server must answer, and whose response is not stored.
 func (c *Cache) find(l *lookup) (hit *entry, other, own *fetch) {
-	now, visitor := time.Now(), l.identity()
+	now := time.Now()
+	visitor := l.identity()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	r := c.resources[l.address]
 	stored, vary, pass := r.search(l, visitor, now)
 	switch {
 	case l.bypass:
-		stored, pass, l.outcome, l.Route.CacheStatus = nil, true, Bypass, "BYPASS"
+		stored = nil
+		pass = true
+		l.outcome = Bypass
+		l.Route.CacheStatus = "BYPASS"
 	case stored == nil:
-		l.outcome, l.Route.CacheStatus = Miss, "MISS"
+		l.outcome = Miss
+		l.Route.CacheStatus = "MISS"
 	case stored.fresh(now) && (l.maxAge == unset || stored.age(now) < l.maxAge):
-		l.outcome, l.Route.CacheStatus = Hit, "HIT"
+		l.outcome = Hit
+		l.Route.CacheStatus = "HIT"
 		return c.hold(stored), nil, nil
 	default:
-		l.outcome, l.Route.CacheStatus = Miss, "EXPIRED"
+		l.outcome = Miss
+		l.Route.CacheStatus = "EXPIRED"
 	}
 	if l.noStore {
 		return nil, nil, nil
 	}
 	// A part of a large file must not wait for the whole, and a response that always needs validation serves no waiter.
 	shared := !pass && !isPartial(l.Header) && (stored == nil || stored.lifetime > 0)
-	switch other = r.awaitable(l, visitor); {
+	other = r.awaitable(l, visitor)
+	switch {
 	case other == nil || !shared || !l.mayWait:
 		return nil, nil, c.begin(l, visitor, stored, vary, shared)
 	case stored != nil && l.Actions.Cache.StaleUpdating && l.maxAge == unset && stored.mayStandIn(l.Request, now):
-		l.outcome, l.Route.CacheStatus = Stale, "UPDATING"
+		l.outcome = Stale
+		l.Route.CacheStatus = "UPDATING"
 		return c.hold(stored), nil, nil
 	}
 	return nil, other, nil
@@ -137,7 +147,8 @@ func (r *resource) search(l *lookup, visitor identity, now time.Time) (stored *e
 		case e.body == nil:
 			pass = pass || e.audience == visitor && e.fresh(now)
 		default:
-			if vary = e.selecting; visitor <= e.audience && l.selects(e.selecting) {
+			vary = e.selecting
+			if visitor <= e.audience && l.selects(e.selecting) {
 				stored = e
 			}
 		}

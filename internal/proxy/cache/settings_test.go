@@ -38,7 +38,8 @@ func TestLifetimes(t *testing.T) {
 	}}
 	for status, want := range map[int]time.Duration{200: time.Hour, 301: time.Minute, 404: time.Minute, 302: time.Second, 500: 0, 403: 0} {
 		run(t, fmt.Sprint(status), func(r *rig) {
-			r.actions.Cache, r.response = settings, ""
+			r.actions.Cache = settings
+			r.response = ""
 			r.answerWith(status)
 			r.expect("", fmt.Sprint("miss ", status, " 1"))
 			if want > 0 {
@@ -110,9 +111,11 @@ func TestStale(t *testing.T) {
 			r.response += c.directives
 			r.expect("", "miss 200 1")
 			time.Sleep(c.after)
-			r.down, r.response = c.down, ""
+			r.down = c.down
+			r.response = ""
 			r.answerWith(c.status)
-			if r.expectStatus(c.request, c.want); c.want == stale {
+			r.expectStatus(c.request, c.want)
+			if c.want == stale {
 				r.expectStatus(c.request, stale)
 			}
 		})

@@ -27,7 +27,10 @@ func (f *fetch) givesWay(status int) bool {
 // standBack drops the response, and keeps the stored one. The waiters ask the server themselves.
 func (f *fill) standBack() {
 	f.Origin.Recover()
-	f.entry, f.collects, f.dropped, f.Route.CacheStatus = f.standIn, true, true, "STALE"
+	f.entry = f.standIn
+	f.collects = true
+	f.dropped = true
+	f.Route.CacheStatus = "STALE"
 	f.cache.mu.Lock()
 	defer f.cache.mu.Unlock()
 	f.wake(true)

@@ -66,7 +66,9 @@ func (m *Manager) pollRenewals(ctx context.Context, c *Config) {
 		a.mu.Lock()
 		a.info.nextPoll = time.Now().Add(min(max(wait, shortestPoll), longestPoll))
 		if w.End.After(w.Start) && (a.info.leaf != leaf || a.info.window != w) {
-			a.info.leaf, a.info.window, a.info.renew = leaf, w, w.Start.Add(rand.N(w.End.Sub(w.Start)))
+			a.info.leaf = leaf
+			a.info.window = w
+			a.info.renew = w.Start.Add(rand.N(w.End.Sub(w.Start)))
 		}
 		a.mu.Unlock()
 	}
@@ -85,7 +87,8 @@ func askWindow(ctx context.Context, ca *authority, leaf *x509.Certificate) (w wi
 	if wait, err = ca.get(ctx, strings.TrimSuffix(directory.RenewalInfo, "/")+"/"+certificateID(leaf), &answer); err != nil {
 		return w, wait, err
 	}
-	if w = (window{answer.SuggestedWindow.Start.UTC(), answer.SuggestedWindow.End.UTC()}); w.Start.IsZero() || !w.End.After(w.Start) {
+	w = (window{answer.SuggestedWindow.Start.UTC(), answer.SuggestedWindow.End.UTC()})
+	if w.Start.IsZero() || !w.End.After(w.Start) {
 		return window{}, wait, errors.New("its answer has no valid window")
 	}
 	if wait <= 0 {

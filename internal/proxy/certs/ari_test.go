@@ -28,7 +28,8 @@ func TestRenewalFollowsTheWindow(t *testing.T) {
 		"no answer":           {err: errors.New("timeout"), want: "[0 80]"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			m, began := manager(t, t.TempDir(), autoConfig("a.example")), time.Now()
+			m := manager(t, t.TempDir(), autoConfig("a.example"))
+			began := time.Now()
 			var minutes []int
 			m.order = func(context.Context, *Config, *auto) (string, error) {
 				minutes = append(minutes, int(time.Since(began).Minutes()))

@@ -47,7 +47,8 @@ func (m *Manager) prepareAuthority(settings model.ACME) (*authority, error) {
 		transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool()}
 		transport.TLSClientConfig.RootCAs.AppendCertsFromPEM([]byte(ca.caText))
 	}
-	if old := m.config.Load().authority; old != nil && old.directory == ca.directory && old.email == ca.email && old.caText == ca.caText {
+	old := m.config.Load().authority
+	if old != nil && old.directory == ca.directory && old.email == ca.email && old.caText == ca.caText {
 		return old, nil
 	}
 	ca.http = &http.Client{Transport: transport, Timeout: 30 * time.Second}
@@ -79,7 +80,8 @@ func (ca *authority) account(ctx context.Context, s store) (*acme.Client, error)
 		}
 	case err != nil:
 		if _, refused, limit := explain(err, time.Now()); refused {
-			ca.refusal, ca.retry = err, time.Now().Add(max(min(limit, longestLimit), backoff[0]/2))
+			ca.refusal = err
+			ca.retry = time.Now().Add(max(min(limit, longestLimit), backoff[0]/2))
 		}
 		return nil, err
 	}
@@ -89,7 +91,8 @@ func (ca *authority) account(ctx context.Context, s store) (*acme.Client, error)
 
 // forgetAccount makes the next order register again, if err says that the authority has lost the account.
 func (ca *authority) forgetAccount(err error) {
-	if e, ok := errors.AsType[*acme.Error](err); ok && strings.HasSuffix(e.ProblemType, ":accountDoesNotExist") {
+	e, ok := errors.AsType[*acme.Error](err)
+	if ok && strings.HasSuffix(e.ProblemType, ":accountDoesNotExist") {
 		ca.mu.Lock()
 		defer ca.mu.Unlock()
 		ca.client = nil
@@ -111,11 +114,13 @@ func retryRequest(n int, _ *http.Request, r *http.Response) time.Duration {
 // explain returns an order's error as one line, whether the authority has refused the order, and how long it asks to wait.
 func explain(err error, now time.Time) (reason string, refused bool, limit time.Duration) {
 	if e, ok := errors.AsType[*acme.AuthorizationError](err); ok {
-		if refused = true; len(e.Errors) > 0 {
+		refused = true
+		if len(e.Errors) > 0 {
 			err = e.Errors[0]
 		}
 	} else if e, ok := errors.AsType[*acme.OrderError](err); ok {
-		if refused = true; e.Problem != nil {
+		refused = true
+		if e.Problem != nil {
 			err = e.Problem
 		}
 	}

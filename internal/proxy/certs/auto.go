@@ -90,7 +90,8 @@ func (a *auto) begin(directory string, now time.Time) bool {
 func (a *auto) end(now time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.working, a.resume = false, now.Add(rand.N(2*time.Second))
+	a.working = false
+	a.resume = now.Add(rand.N(2 * time.Second))
 	if a.unsaved != nil {
 		a.resume = now.Add(time.Minute)
 	}
@@ -102,14 +103,16 @@ func (a *auto) hurry(now time.Time) {
 	defer a.mu.Unlock()
 	a.info.nextPoll = now
 	f := &a.record.Failure
-	if a.resume = now; f.Count == 0 || f.Limited {
+	a.resume = now
+	if f.Count == 0 || f.Limited {
 		return
 	}
 	if f.Refused && f.Count >= freeRetries {
 		now = f.Last.Add(shortestRetry)
 	}
 	if now.Before(f.Retry) {
-		f.Retry, a.hurried = now, true
+		f.Retry = now
+		a.hurried = true
 	}
 }
 
@@ -127,15 +130,20 @@ func (a *auto) fail(directory string, err error, now time.Time) failure {
 	}
 	var limit time.Duration
 	f.Reason, f.Refused, limit = explain(err, now)
-	f.Count, f.Last, f.Limited, f.Retry = f.Count+1, now, limit > 0, now.Add(max(wait, min(limit, longestLimit)))
-	a.record.Failure, a.hurried = f, false
+	f.Count = f.Count + 1
+	f.Last = now
+	f.Limited = limit > 0
+	f.Retry = now.Add(max(wait, min(limit, longestLimit)))
+	a.record.Failure = f
+	a.hurried = false
 	return f
 }
 
 // install puts a certificate into use. The caller holds a.mu.
 func (a *auto) install(pair *tls.Certificate, directory, pem string) {
 	a.slot.Store(pair)
-	a.record, a.hurried = record{Directory: directory, PEM: pem}, false
+	a.record = record{Directory: directory, PEM: pem}
+	a.hurried = false
 }
 
 // issued returns when the directory has issued the certificate in use, or the zero time. The caller holds a.mu.

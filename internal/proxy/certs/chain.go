@@ -40,7 +40,8 @@ func (all chain) issuerOf(c *x509.Certificate) (issuer *x509.Certificate) {
 
 // fault says what is wrong with the chain whichever roots clients have, or returns "".
 func (all chain) fault(now time.Time) string {
-	leaf, public := all[0], false
+	leaf := all[0]
+	public := false
 	for _, e := range leaf.Extensions {
 		public = public || e.Id.Equal(transparencyLogs)
 	}

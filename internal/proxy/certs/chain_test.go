@@ -15,7 +15,9 @@ import (
 )
 
 func TestChains(t *testing.T) {
-	pairs, texts, keys := map[string]*tls.Certificate{}, map[string]string{}, map[string]string{}
+	pairs := map[string]*tls.Certificate{}
+	texts := map[string]string{}
+	keys := map[string]string{}
 	for _, name := range []string{"root/", "upper/root", "lower/upper", "leaf/lower", "other/root"} {
 		label, issuer, _ := strings.Cut(name, "/")
 		texts[label], keys[label] = sample{label: label, issuer: pairs[issuer]}.parts()

@@ -65,7 +65,8 @@ func (m *Manager) challengeFor(name string) (c challenge) {
 // servers may order certificates of their own.
 func (m *Manager) ServeChallenge(w message.ResponseWriter, r *message.Request) bool {
 	token, ok := strings.CutPrefix(r.Target, challengePath)
-	if token, _, _ = strings.Cut(token, "?"); !ok || token == "" || r.Method != http.MethodGet || r.ContentLength != 0 {
+	token, _, _ = strings.Cut(token, "?")
+	if !ok || token == "" || r.Method != http.MethodGet || r.ContentLength != 0 {
 		return false
 	}
 	c := m.challengeFor(strings.Clone(route.HostName(r.Host)))

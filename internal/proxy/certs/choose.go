@@ -54,7 +54,8 @@ func (c *Config) choose(listener string, hello *tls.ClientHelloInfo) (*tls.Certi
 	if site := c.table.Site(listener, pick.name); site != nil {
 		own = c.bySite[site.Index]
 	}
-	if pick.among(own); pick.merit&fitting != fitting && pick.name != "" {
+	pick.among(own)
+	if pick.merit&fitting != fitting && pick.name != "" {
 		pick.among(c.index.Load().find(listener, pick.name))
 	}
 	if pick.best == nil && len(own) == 0 {
@@ -87,7 +88,8 @@ type picker struct {
 
 func (p *picker) among(slots []*slot) {
 	for _, s := range slots {
-		pair, merit := s.Load(), 0
+		pair := s.Load()
+		merit := 0
 		if pair == nil {
 			continue
 		}
@@ -104,7 +106,8 @@ func (p *picker) among(slots []*slot) {
 			merit |= supported
 		}
 		if p.best == nil || merit > p.merit {
-			p.best, p.merit = pair, merit
+			p.best = pair
+			p.merit = merit
 		}
 	}
 }

@@ -32,7 +32,8 @@ type Config struct {
 // Set must not overlap.
 func (m *Manager) Prepare(from *model.Config, table *route.Table) (c *Config, err error) {
 	c = &Config{model: from, table: table, autoNamed: map[string]*auto{}, bySite: make([][]*slot, len(from.Sites)), sitesAt: map[string][]int{}}
-	files, roots := map[model.Certificate]*file{}, servedRoots(table)
+	files := map[model.Certificate]*file{}
+	roots := servedRoots(table)
 	var bad model.FileErrors
 	for i := range from.Sites {
 		site := &from.Sites[i]
@@ -44,18 +45,21 @@ func (m *Manager) Prepare(from *model.Config, table *route.Table) (c *Config, er
 			f := files[wanted]
 			if f == nil {
 				f = &file{Certificate: wanted, at: site.At}
-				if _, err = f.refresh(time.Now()); err == nil {
+				_, err = f.refresh(time.Now())
+				if err == nil {
 					err = roots.refuse(cmp.Or(f.KeyFile, f.File))
 				}
 				if err != nil {
 					bad = append(bad, model.FileError{At: site.At, Err: fmt.Errorf("certificate %w", m.options.Advise(err))})
 				}
-				files[wanted], c.files = f, append(c.files, f)
+				files[wanted] = f
+				c.files = append(c.files, f)
 			}
 			c.bySite[i] = append(c.bySite[i], &f.slot)
 		}
 		for _, l := range site.Listen {
-			if c.plain = c.plain || !l.TLS && !site.TCP; l.TLS {
+			c.plain = c.plain || !l.TLS && !site.TCP
+			if l.TLS {
 				c.sitesAt[l.Address] = append(c.sitesAt[l.Address], i)
 			}
 		}
@@ -91,7 +95,8 @@ func (m *Manager) addAutos(c *Config, site *model.Site) (slots []*slot) {
 				a = &auto{name: name}
 				m.restore(a)
 			}
-			c.autoNamed[name], c.autos = a, append(c.autos, a)
+			c.autoNamed[name] = a
+			c.autos = append(c.autos, a)
 		}
 		slots = append(slots, &c.autoNamed[name].slot)
 	}

@@ -55,7 +55,8 @@ func stampOf(path string) stamp {
 
 // refresh reads the files if they have changed, or could not be used last time. After an error, the old pair stays.
 func (f *file) refresh(now time.Time) (changed bool, err error) {
-	old, stamps := f.slot.Load(), [2]stamp{stampOf(f.File), stampOf(cmp.Or(f.KeyFile, f.File))}
+	old := f.slot.Load()
+	stamps := [2]stamp{stampOf(f.File), stampOf(cmp.Or(f.KeyFile, f.File))}
 	if old != nil && stamps == f.stamps && f.trouble.Load() == nil {
 		return false, nil
 	}
@@ -80,7 +81,8 @@ func (m *Manager) watchFiles(ctx context.Context) {
 }
 
 func (m *Manager) refreshFiles(now time.Time) {
-	c, reindex := m.config.Load(), false
+	c := m.config.Load()
+	reindex := false
 	for _, f := range c.files {
 		changed, err := f.refresh(now)
 		if err != nil {

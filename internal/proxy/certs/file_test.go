@@ -77,7 +77,8 @@ func TestChangedFiles(t *testing.T) {
 	step := func(what, want, trouble string) {
 		t.Helper()
 		m.refreshFiles(time.Now())
-		if expect(t, what, m.served("a.example"), want); trouble == "" {
+		expect(t, what, m.served("a.example"), want)
+		if trouble == "" {
 			expect(t, what, m.first().Error, "")
 		} else {
 			expectError(t, what, errors.New(m.first().Error), trouble)
@@ -118,7 +119,8 @@ func TestStates(t *testing.T) {
 }
 
 func TestKeysStayOutOfWebTrees(t *testing.T) {
-	own, web := sample{names: "a.example"}.file(t), t.TempDir()
+	own := sample{names: "a.example"}.file(t)
+	web := t.TempDir()
 	serving := func(c *model.Config, root string) *model.Config {
 		c.Sites[0].Default.Files = &model.Files{Root: root}
 		return c

@@ -28,7 +28,8 @@ func (x *index) find(listener, name string) []*slot {
 }
 
 func (c *Config) reindex() {
-	x, names := &index{slots: map[nameAt][]*slot{}}, map[*slot][]string{}
+	x := &index{slots: map[nameAt][]*slot{}}
+	names := map[*slot][]string{}
 	for _, f := range c.files {
 		names[&f.slot] = namesOf(f.slot.Load().Leaf)
 	}

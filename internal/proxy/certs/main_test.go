@@ -62,9 +62,11 @@ func (s sample) parts() (chain, key string) {
 		Subject: pkix.Name{CommonName: s.label}, DNSNames: strings.Fields(s.names), NotBefore: from, NotAfter: from.Add(s.life),
 		IsCA: s.names == "", BasicConstraintsValid: true,
 	}
-	parent, signer := template, s.key
+	parent := template
+	signer := s.key
 	if s.issuer != nil {
-		parent, signer = s.issuer.Leaf, s.issuer.PrivateKey.(*ecdsa.PrivateKey)
+		parent = s.issuer.Leaf
+		signer = s.issuer.PrivateKey.(*ecdsa.PrivateKey)
 	}
 	der := must.Get(x509.CreateCertificate(rand.Reader, template, parent, s.key.Public(), signer))
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})),

@@ -48,7 +48,8 @@ func New(o Options) *Manager {
 		o.Advise = func(err error) error { return err }
 	}
 	m := &Manager{options: o, id: rand.Text(), store: store(o.Folder), wake: make(chan struct{}, 1)}
-	m.order, m.window = m.orderByACME, askWindow
+	m.order = m.orderByACME
+	m.window = askWindow
 	m.config.Store(&Config{})
 	return m
 }

@@ -98,7 +98,8 @@ func (m *Manager) authorize(ctx context.Context, c *Config, a *auto, client *acm
 func (c *Config) challengeTypes(a *auto) []string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if f := a.record.failed(c.authority.directory); !c.plain || f.Refused && f.Count%2 == 1 && len(c.sitesAt) > 0 {
+	f := a.record.failed(c.authority.directory)
+	if !c.plain || f.Refused && f.Count%2 == 1 && len(c.sitesAt) > 0 {
 		return []string{byTLS, byHTTP}
 	}
 	return []string{byHTTP, byTLS}

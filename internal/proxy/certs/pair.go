@@ -76,7 +76,8 @@ func parsePair(chainName, chain, keyName, key string) (*tls.Certificate, error) 
 func parseChain(text string) (chain []*x509.Certificate, err error) {
 	blocks := 0
 	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
-		if blocks++; block.Type != "CERTIFICATE" {
+		blocks++
+		if block.Type != "CERTIFICATE" {
 			continue
 		}
 		c, err := x509.ParseCertificate(block.Bytes)

@@ -43,7 +43,8 @@ func (m *Manager) preparePeers(settings model.Peers, served roots) (peers []*pee
 	if !settings.Listen.IsValid() {
 		return nil, nil
 	}
-	key, old := KeyOf(settings), m.config.Load().peers
+	key := KeyOf(settings)
+	old := m.config.Load().peers
 	if _, err := trust.ReadKey(key.Path, key.Role); err != nil {
 		return nil, err
 	}
@@ -68,7 +69,8 @@ func (m *Manager) preparePeers(settings model.Peers, served roots) (peers []*pee
 
 // call sends a message to a peer, and returns its answer. The answer is empty if the peer is this node.
 func (m *Manager) call(ctx context.Context, c *Config, p *peer, question peerMessage) (answer peerMessage, err error) {
-	question.Node, question.Directory = m.id, c.directory()
+	question.Node = m.id
+	question.Directory = c.directory()
 	began := time.Now()
 	err = p.client.Ask(ctx, peerPath, question, &answer)
 	if err != nil && ctx.Err() == nil && time.Since(began) < peerTimeout {
@@ -139,12 +141,16 @@ func (m *Manager) sync(ctx context.Context, c *Config, p *peer) {
 	now := time.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.syncing, p.next, p.self = false, now.Add(syncRetry), answer.Node == m.id
+	p.syncing = false
+	p.next = now.Add(syncRetry)
+	p.self = answer.Node == m.id
 	if err != nil {
 		p.trouble = &trouble{cmp.Or(p.trouble, &trouble{since: now}).since, oneLine(err.Error())}
 		return
 	}
-	if p.trouble, p.synced = nil, now; len(answer.Records) < mostRecords {
+	p.trouble = nil
+	p.synced = now
+	if len(answer.Records) < mostRecords {
 		p.next = now.Add(syncInterval)
 	}
 }

@@ -29,7 +29,8 @@ func cluster(t *testing.T, keys ...string) (nodes []*Manager) {
 	for range keys {
 		l := must.Get(net.Listen("tcp", "127.0.0.1:0"))
 		t.Cleanup(func() { l.Close() })
-		listeners, addresses = append(listeners, l), append(addresses, netip.MustParseAddrPort(l.Addr().String()))
+		listeners = append(listeners, l)
+		addresses = append(addresses, netip.MustParseAddrPort(l.Addr().String()))
 	}
 	for i, key := range keys {
 		c := autoConfig("a.example")

@@ -15,7 +15,8 @@ const clockSkew = 5 * time.Minute
 // receive takes what a peer has sent for the configured names. It returns the error of a certificate that it refuses.
 func (m *Manager) receive(c *Config, from peerMessage) (refused error) {
 	for name, answer := range from.Challenges {
-		if a := c.autoNamed[name]; a != nil && (answer.Token == "" || keyAuthorization.MatchString(answer.Response)) {
+		a := c.autoNamed[name]
+		if a != nil && (answer.Token == "" || keyAuthorization.MatchString(answer.Response)) {
 			m.setChallenge(a, answer)
 		}
 	}
@@ -61,7 +62,8 @@ func (a *auto) adopt(ca *authority, r record, now time.Time) (taken bool, err er
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if taken = pair.Leaf.NotBefore.After(a.issued(ca.directory)); taken {
+	taken = pair.Leaf.NotBefore.After(a.issued(ca.directory))
+	if taken {
 		a.install(pair, r.Directory, r.PEM)
 	}
 	return taken, nil

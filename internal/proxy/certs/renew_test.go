@@ -38,7 +38,8 @@ func (m *Manager) renewFirst() {
 
 func TestRenewalAndBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		folder, began := filepath.Join(t.TempDir(), "store"), time.Now()
+		folder := filepath.Join(t.TempDir(), "store")
+		began := time.Now()
 		var mu sync.Mutex
 		minutes := map[string][]int{}
 		start := func() *Manager {
@@ -46,7 +47,8 @@ func TestRenewalAndBackoff(t *testing.T) {
 			m.order = func(_ context.Context, _ *Config, a *auto) (string, error) {
 				mu.Lock()
 				defer mu.Unlock()
-				if minutes[a.name] = append(minutes[a.name], int(time.Since(began).Minutes())); a.name == "bad.example" {
+				minutes[a.name] = append(minutes[a.name], int(time.Since(began).Minutes()))
+				if a.name == "bad.example" {
 					return "", errRefused
 				}
 				return sample{label: "good", names: a.name, life: time.Hour}.pem(), nil
@@ -80,7 +82,8 @@ func TestWaitAfterFailure(t *testing.T) {
 		{"a rate limit", limited, 1, day, day},
 		{"a rate limit without a time", &acme.Error{StatusCode: 429}, 1, time.Hour, time.Hour},
 	} {
-		a, now := &auto{}, time.Now()
+		a := &auto{}
+		now := time.Now()
 		for range row.count {
 			a.fail(directory, row.err, now)
 		}
@@ -137,8 +140,10 @@ func TestStore(t *testing.T) {
 }
 
 func TestChallenge(t *testing.T) {
-	folder, response := t.TempDir(), "token."+strings.Repeat("x", 43)
-	old, successor := manager(t, folder, autoConfig("a.example b.example")), manager(t, folder, autoConfig("a.example"))
+	folder := t.TempDir()
+	response := "token." + strings.Repeat("x", 43)
+	old := manager(t, folder, autoConfig("a.example b.example"))
+	successor := manager(t, folder, autoConfig("a.example"))
 	get := func(m *Manager, host, token string) string {
 		w := new(engine.Recorder)
 		if !m.ServeChallenge(w, &message.Request{Method: "GET", Host: host, Target: challengePath + token}) {

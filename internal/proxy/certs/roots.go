@@ -12,10 +12,12 @@ import (
 type roots map[string]string
 
 func servedRoots(table *route.Table) roots {
-	all, seen := roots{}, map[string]bool{}
+	all := roots{}
+	seen := map[string]bool{}
 	for _, a := range table.Actions() {
 		if a.Files != nil && !seen[a.Files.Root] {
-			all[realPath(a.Files.Root)], seen[a.Files.Root] = a.Files.Root, true
+			all[realPath(a.Files.Root)] = a.Files.Root
+			seen[a.Files.Root] = true
 		}
 	}
 	return all

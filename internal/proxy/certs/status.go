@@ -70,9 +70,11 @@ func (m *Manager) Report(now time.Time) Report {
 	}
 	for _, f := range c.files {
 		s := describe(f.slot.Load(), now)
-		s.File, s.ChainError = f.File, *f.fault.Load()
+		s.File = f.File
+		s.ChainError = *f.fault.Load()
 		if t := f.trouble.Load(); t != nil {
-			s.Error, s.ErrorSince = t.reason, t.since
+			s.Error = t.reason
+			s.ErrorSince = t.since
 		}
 		r.Certificates = append(r.Certificates, s)
 	}
@@ -95,7 +97,9 @@ func (a *auto) status(directory string, now time.Time) Status {
 	s.Names = []string{a.name}
 	s.Overdue = pair != nil && a.info.leaf == pair.Leaf && now.After(a.info.window.End)
 	if f := a.record.failed(directory); f.Count > 0 {
-		s.Error, s.ErrorSince, s.NextOrder = f.Reason, f.Since, f.Retry
+		s.Error = f.Reason
+		s.ErrorSince = f.Since
+		s.NextOrder = f.Retry
 	} else if !a.due(directory, now) {
 		s.NextOrder = a.renewsAt(pair.Leaf)
 	}
@@ -110,7 +114,8 @@ func (p *peer) status() (s PeerStatus, self bool) {
 	defer p.mu.Unlock()
 	s = PeerStatus{Address: p.address.String(), Synced: p.synced}
 	if p.trouble != nil {
-		s.Error, s.ErrorSince = p.trouble.reason, p.trouble.since
+		s.Error = p.trouble.reason
+		s.ErrorSince = p.trouble.since
 	}
 	return s, p.self
 }

@@ -59,7 +59,8 @@ func (s store) write(file string, value any) error {
 }
 
 func (s store) record(name string) (r record, err error) {
-	if err = s.read(name+".json", &r); err == nil && r.Version != storeVersion {
+	err = s.read(name+".json", &r)
+	if err == nil && r.Version != storeVersion {
 		err = fmt.Errorf("%s has version %d: expected %d", s.path(name+".json"), r.Version, storeVersion)
 	}
 	return r, err
@@ -92,7 +93,8 @@ func (s store) flock(file string, how int) (unlock func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err = unix.Flock(int(f.Fd()), how); err == nil {
+	err = unix.Flock(int(f.Fd()), how)
+	if err == nil {
 		return func() { f.Close() }, nil
 	}
 	f.Close()

@@ -20,7 +20,8 @@ const begin, end = "\x01", "\x02"
 func Globs(expression string) (globs []string, exact bool) {
 	exact = true
 	re, err := syntax.Parse(expression, syntax.Perl)
-	if head, rest, found := strings.Cut(expression, "(?!"); err != nil && found && !strings.Contains(rest, "|") {
+	head, rest, found := strings.Cut(expression, "(?!")
+	if err != nil && found && !strings.Contains(rest, "|") {
 		re, err = syntax.Parse(head, syntax.Perl)
 		exact = false
 	}
@@ -76,7 +77,8 @@ func expand(re *syntax.Regexp, exact *bool) (globs []string) {
 	case syntax.OpConcat:
 		globs = []string{""}
 		for _, sub := range re.Sub {
-			if globs = product(globs, expand(sub, exact)); len(globs) > maxGlobs {
+			globs = product(globs, expand(sub, exact))
+			if len(globs) > maxGlobs {
 				break
 			}
 		}
@@ -100,7 +102,9 @@ func product(heads, tails []string) (all []string) {
 func literal(re *syntax.Regexp) string {
 	var out strings.Builder
 	for _, c := range re.Rune {
-		if lower, upper := unicode.ToLower(c), unicode.ToUpper(c); re.Flags&syntax.FoldCase != 0 && lower != upper {
+		lower := unicode.ToLower(c)
+		upper := unicode.ToUpper(c)
+		if re.Flags&syntax.FoldCase != 0 && lower != upper {
 			out.WriteString("[" + string(lower) + string(upper) + "]")
 		} else {
 			out.WriteString(route.QuoteGlob(string(c)))
@@ -113,7 +117,8 @@ func literal(re *syntax.Regexp) string {
 func class(ranges []rune) []string {
 	out := "["
 	if len(ranges) > 2 && ranges[0] == 0 && ranges[len(ranges)-1] == unicode.MaxRune {
-		out, ranges = "[^", slices.Clone(ranges[1:len(ranges)-1])
+		out = "[^"
+		ranges = slices.Clone(ranges[1 : len(ranges)-1])
 		for i := 0; i < len(ranges); i += 2 {
 			ranges[i], ranges[i+1] = ranges[i]+1, ranges[i+1]-1
 		}
@@ -122,7 +127,8 @@ func class(ranges []rune) []string {
 		if pair[0] <= ' ' || pair[1] > '~' || strings.ContainsAny(string(pair), `]\^-![*`) {
 			return nil
 		}
-		if out += string(pair[0]); pair[0] != pair[1] {
+		out += string(pair[0])
+		if pair[0] != pair[1] {
 			out += "-" + string(pair[1])
 		}
 	}

@@ -122,10 +122,12 @@ func TestIncludes(t *testing.T) {
 		must.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600))
 	}
 	text := around("nginx", "include mime.types; location /admin/ { include off*.conf; include proxy_params; proxy_pass http://192.0.2.2; }")
-	if refused, forbidden := outcome(t, "nginx", folder+"/sites-enabled/site", text); refused != nil || forbidden != "/admin/x" {
+	refused, forbidden := outcome(t, "nginx", folder+"/sites-enabled/site", text)
+	if refused != nil || forbidden != "/admin/x" {
 		t.Errorf("refused lines %v and forbade %q, want none and /admin/x", refused, forbidden)
 	}
-	if _, err := nginx.Import(folder+"/nginx.conf", "include loop.conf;"); err == nil || !strings.Contains(err.Error(), "nested more than") {
+	_, err := nginx.Import(folder+"/nginx.conf", "include loop.conf;")
+	if err == nil || !strings.Contains(err.Error(), "nested more than") {
 		t.Errorf("a file that includes itself: %v", err)
 	}
 }
@@ -239,7 +241,8 @@ func FuzzGlobs(f *testing.F) {
 		}
 		globs, exact := convert.Globs(expression)
 		condition, possible := convert.Path(false, globs...)
-		got, want := possible && convert.MatchesPath([]model.Condition{condition}, path), re.MatchString(path)
+		got := possible && convert.MatchesPath([]model.Condition{condition}, path)
+		want := re.MatchString(path)
 		if got != want && (exact || want) {
 			t.Errorf("%q on %q: %v, but the globs %q (exact: %v) say %v", expression, path, want, globs, exact, got)
 		}

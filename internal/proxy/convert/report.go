@@ -42,7 +42,8 @@ func (l *Line) Note(remark string) {
 	switch {
 	case l.Outcome == Refused:
 	case l.Outcome != Translated || l.Reason == "":
-		l.Outcome, l.Reason = Translated, remark
+		l.Outcome = Translated
+		l.Reason = remark
 	case !strings.Contains(l.Reason, remark):
 		l.Reason += "; " + remark
 	}
@@ -51,14 +52,16 @@ func (l *Line) Note(remark string) {
 // Ignore records why the line needs no translation.
 func (l *Line) Ignore(reason string) {
 	if l.Outcome == "" {
-		l.Outcome, l.Reason = Ignored, reason
+		l.Outcome = Ignored
+		l.Reason = reason
 	}
 }
 
 // Refuse records why the line can't be translated. The first reason stays.
 func (l *Line) Refuse(format string, args ...any) {
 	if l.Outcome != Refused {
-		l.Outcome, l.Reason = Refused, input.Clip(fmt.Sprintf(format, args...))
+		l.Outcome = Refused
+		l.Reason = input.Clip(fmt.Sprintf(format, args...))
 	}
 }
 

@@ -64,7 +64,8 @@ func SplitAddress(text string) (host string, port uint16, err error) {
 		if err != nil || number == 0 {
 			return "", 0, fmt.Errorf("%q: expected HOST:PORT", text)
 		}
-		host, port = text[:i], uint16(number)
+		host = text[:i]
+		port = uint16(number)
 	}
 	host = strings.TrimSuffix(strings.TrimPrefix(host, "["), "]")
 	if _, err := netip.ParseAddr(host); err != nil && host != "" && host != "*" && !hostName.MatchString(host) {

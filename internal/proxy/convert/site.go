@@ -20,7 +20,8 @@ func isZero(v any) bool { return reflect.ValueOf(v).IsZero() }
 // SetRules fills a site from rules of which only the first match counts, guards included, and which inherit nothing but the
 // site's body limit. As in the proxy, rules for a label are tried first. It moves what the rules share to the site.
 func (*Report) SetRules(s *model.Site, rules []model.Rule) {
-	if s.Rules = reachable(rules); len(s.Rules) == 0 {
+	s.Rules = reachable(rules)
+	if len(s.Rules) == 0 {
 		return
 	}
 	shareGuards(s)
@@ -28,16 +29,25 @@ func (*Report) SetRules(s *model.Site, rules []model.Rule) {
 	last := &s.Rules[len(s.Rules)-1]
 	takesAll := len(last.When) == 0
 	if takesAll && len(s.Rules) == 1 {
-		s.Default, s.Rules = last.Actions, nil
+		s.Default = last.Actions
+		s.Rules = nil
 		return
 	}
 	shareActions(s)
 	a, rest := last.Actions, last.Actions
-	rest.Pool, rest.Redirect, rest.Answer, rest.Files, rest.Reroute = "", nil, nil, nil, nil
+	rest.Pool = ""
+	rest.Redirect = nil
+	rest.Answer = nil
+	rest.Files = nil
+	rest.Reroute = nil
 	switch d := &s.Default; {
 	case !takesAll:
 	case isZero(last.Guards) && isZero(rest):
-		d.Pool, d.Redirect, d.Answer, d.Files, d.Reroute = a.Pool, a.Redirect, a.Answer, a.Files, a.Reroute
+		d.Pool = a.Pool
+		d.Redirect = a.Redirect
+		d.Answer = a.Answer
+		d.Files = a.Files
+		d.Reroute = a.Reroute
 		s.Rules = s.Rules[:len(s.Rules)-1]
 	case s.TCP:
 		last.When = []model.Condition{{On: model.Source, Networks: Everyone}}
@@ -49,7 +59,11 @@ func (*Report) SetRules(s *model.Site, rules []model.Rule) {
 // shareGuards moves each guard that all rules have to the site.
 func shareGuards(s *model.Site) {
 	first := s.Rules[0].Guards
-	access, limit, body, password, question := true, true, first.MaxBody > 0, true, true
+	access := true
+	limit := true
+	body := first.MaxBody > 0
+	password := true
+	question := true
 	for _, r := range s.Rules {
 		access = access && slices.Equal(r.Guards.Allow, first.Allow) && slices.Equal(r.Guards.Deny, first.Deny)
 		limit = limit && r.Guards.Limit == first.Limit
@@ -60,19 +74,26 @@ func shareGuards(s *model.Site) {
 	for i := range s.Rules {
 		g := &s.Rules[i].Guards
 		if access {
-			s.Guards.Allow, s.Guards.Deny, g.Allow, g.Deny = first.Allow, first.Deny, nil, nil
+			s.Guards.Allow = first.Allow
+			s.Guards.Deny = first.Deny
+			g.Allow = nil
+			g.Deny = nil
 		}
 		if limit {
-			s.Guards.Limit, g.Limit = first.Limit, nil
+			s.Guards.Limit = first.Limit
+			g.Limit = nil
 		}
 		if body {
-			s.Guards.MaxBody, g.MaxBody = first.MaxBody, 0
+			s.Guards.MaxBody = first.MaxBody
+			g.MaxBody = 0
 		}
 		if password {
-			s.Guards.BasicAuth, g.BasicAuth = first.BasicAuth, nil
+			s.Guards.BasicAuth = first.BasicAuth
+			g.BasicAuth = nil
 		}
 		if question {
-			s.Guards.AuthRequest, g.AuthRequest = first.AuthRequest, nil
+			s.Guards.AuthRequest = first.AuthRequest
+			g.AuthRequest = nil
 		}
 	}
 }

@@ -56,10 +56,16 @@ func TestAnd(t *testing.T) {
 
 func TestSetRules(t *testing.T) {
 	type rules = []model.Rule
-	a, b, php, label := list{glob("/a*")}, list{glob("/b*")}, list{regex(`\.php$`)}, list{on(model.Label, "", "app")}
-	pool, auth := model.Actions{Pool: "p"}, model.Guards{BasicAuth: &model.BasicAuth{Realm: "r"}}
-	alone, small := model.Guards{BasicAuth: auth.BasicAuth, Exclusive: true}, model.Guards{MaxBody: 9}
-	page, other := model.ErrorPage{Statuses: []int{404, 500}, File: "/a"}, model.ErrorPage{Statuses: []int{404}, File: "/b"}
+	a := list{glob("/a*")}
+	b := list{glob("/b*")}
+	php := list{regex(`\.php$`)}
+	label := list{on(model.Label, "", "app")}
+	pool := model.Actions{Pool: "p"}
+	auth := model.Guards{BasicAuth: &model.BasicAuth{Realm: "r"}}
+	alone := model.Guards{BasicAuth: auth.BasicAuth, Exclusive: true}
+	small := model.Guards{MaxBody: 9}
+	page := model.ErrorPage{Statuses: []int{404, 500}, File: "/a"}
+	other := model.ErrorPage{Statuses: []int{404}, File: "/b"}
 	pages := func(list ...model.ErrorPage) model.Actions { return model.Actions{ErrorPages: list} }
 	group := model.Actions{ResponseHeaders: []model.HeaderEdit{{Op: model.Set, Name: "A", Value: "{1}"}}}
 	slow := model.Transfer{ServerRead: time.Hour, BufferRequests: new(true)}
@@ -95,7 +101,8 @@ func TestSetRules(t *testing.T) {
 		},
 	} {
 		var got model.Site
-		if new(Report).SetRules(&got, row.in); !cmp.Equal(row.want, got, samePrefix) {
+		new(Report).SetRules(&got, row.in)
+		if !cmp.Equal(row.want, got, samePrefix) {
 			t.Errorf("%s (-want +got):\n%s", row.name, cmp.Diff(row.want, got, samePrefix))
 		}
 	}

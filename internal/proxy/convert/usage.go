@@ -28,7 +28,8 @@ func NewUsage(text string, values map[string]string) Usage {
 	return Usage{cmp.Or(text, "no arguments"), sync.OnceValue(func() *regexp.Regexp {
 		var out strings.Builder
 		for word := range strings.FieldsSeq(text) {
-			if m := usageWord.FindStringSubmatch(word); word != "|" {
+			m := usageWord.FindStringSubmatch(word)
+			if word != "|" {
 				spellings := placeholder.ReplaceAllStringFunc(strings.ReplaceAll(m[2], ".", `\.`), value)
 				word = repeats.Replace(m[1]) + "(?:(?:" + spellings + `)\x00)` + repeats.Replace(m[3])
 			}

@@ -95,10 +95,13 @@ func (p *Report) pass(c *model.Config, table *route.Table, r *route.Request) *ro
 		p.answer(http.StatusNotFound, "no site on this address has the host "+route.HostName(r.Host))
 		return nil
 	}
-	p.Site, p.Path, p.Rules = new(block(e.Site.At, e.Host)), e.Path, []Rule{}
+	p.Site = new(block(e.Site.At, e.Host))
+	p.Path = e.Path
+	p.Rules = []Rule{}
 	a := e.Actions
 	e.BadPath = e.BadPath || !e.Rewrite(r)
-	missing, file := !e.BadPath && a.TryFiles != nil && !e.TryFiles(r, static.Exists), ""
+	missing := !e.BadPath && a.TryFiles != nil && !e.TryFiles(r, static.Exists)
+	file := ""
 	if !missing {
 		file = findFile(&e, r)
 	}
@@ -137,7 +140,8 @@ func findFile(e *route.Explanation, r *route.Request) string {
 }
 
 func (p *Report) answer(status int, reason string) {
-	p.Status, p.Result = status, fmt.Sprintf("%d %s: %s", status, http.StatusText(status), reason)
+	p.Status = status
+	p.Result = fmt.Sprintf("%d %s: %s", status, http.StatusText(status), reason)
 }
 
 func (p *Report) addSteps(e *route.Explanation, hasClient bool) {

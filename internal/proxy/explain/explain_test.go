@@ -20,7 +20,8 @@ func TestExplainFindsTheServedFile(t *testing.T) {
 	for path, want := range map[string]string{
 		"/": "403 Forbidden: a guard refuses the client", "/a/": "the file " + root + "/index.html", "/a/missing": "the file " + root + "/missing",
 	} {
-		if got, err := Request(c, route.Request{Scheme: "http", Path: path}); err != nil || got.Result != want {
+		got, err := Request(c, route.Request{Scheme: "http", Path: path})
+		if err != nil || got.Result != want {
 			t.Errorf("%s: got %+v and %v, want %s", path, got, err, want)
 		}
 	}
@@ -45,7 +46,8 @@ func TestExplainFollowsReroutes(t *testing.T) {
 		"/gone": "410 Gone: try_files finds no file in " + root + "[]", "/up": "400 Bad Request: the new path is malformed, or has ..[/../x @internal]",
 		"/loop": "500 Internal Server Error: the reroutes form a loop[" + strings.Repeat("/loop @internal ", 10) + "/loop @internal]",
 	} {
-		if got, err := Request(c, route.Request{Scheme: "http", Path: path, Query: "../x"}); err != nil || got.Result+fmt.Sprint(got.Reroutes) != want {
+		got, err := Request(c, route.Request{Scheme: "http", Path: path, Query: "../x"})
+		if err != nil || got.Result+fmt.Sprint(got.Reroutes) != want {
 			t.Errorf("%s: got %+v and %v, want %s", path, got, err, want)
 		}
 	}

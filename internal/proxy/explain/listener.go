@@ -16,7 +16,8 @@ import (
 func chooseListener(c *model.Config, table *route.Table, r *route.Request) (string, error) {
 	_, typed, _ := net.SplitHostPort(r.Host)
 	var all []string
-	best, bestScore := "", 0
+	best := ""
+	bestScore := 0
 	for i := range c.Sites {
 		for _, l := range c.Sites[i].Listen {
 			if slices.Contains(all, l.Address) {
@@ -32,12 +33,14 @@ func chooseListener(c *model.Config, table *route.Table, r *route.Request) (stri
 			}
 			score := 0
 			for _, better := range []bool{port == cmp.Or(typed, usualPorts[r.Scheme]), host == route.HostName(r.Host), table.Site(l.Address, r.Host) != nil, true} {
-				if score *= 2; better {
+				score *= 2
+				if better {
 					score++
 				}
 			}
 			if score > bestScore {
-				best, bestScore = l.Address, score
+				best = l.Address
+				bestScore = score
 			}
 		}
 	}

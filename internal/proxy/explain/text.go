@@ -61,7 +61,8 @@ func (p *Report) addGuards(t *text) {
 		if g.Covers != "" {
 			line += " (covers " + g.Covers + ")"
 		}
-		if line += ": " + strings.Join(g.Guards, ", "); g.Refuses {
+		line += ": " + strings.Join(g.Guards, ", ")
+		if g.Refuses {
 			line += ": refuses"
 		}
 		t.add("Guards", line)

@@ -96,7 +96,8 @@ func (c *Conn) close(report func([]byte)) {
 	c.upload.Wait()
 	c.in.Reset(nil)
 	readers.Put(c.in)
-	if c.in = nil; len(c.stderr) > 0 {
+	c.in = nil
+	if len(c.stderr) > 0 {
 		report(c.stderr)
 	}
 }

@@ -40,13 +40,15 @@ func (canned) Close() error                    { return nil }
 
 // receive returns a response as one text.
 func receive(method string, from io.Reader) string {
-	c, h := NewConn(canned{Reader: from}, time.Hour, time.Hour), message.Header{}
+	c := NewConn(canned{Reader: from}, time.Hour, time.Hour)
+	h := message.Header{}
 	r, err := c.ReadResponse(method, &h, new(message.Text))
 	var body []byte
 	if err == nil && r.Length != 0 {
 		body, err = io.ReadAll(c)
 	}
-	if c.Close(func(stderr []byte) { body = append(body, stderr...) }); err != nil {
+	c.Close(func(stderr []byte) { body = append(body, stderr...) })
+	if err != nil {
 		return err.Error()
 	}
 	return fmt.Sprint(r.Status, " ", h.Map(), " ", string(body))
@@ -102,7 +104,8 @@ func TestResponses(t *testing.T) {
 func FuzzResponse(f *testing.F) {
 	f.Add(out("A: 1\n\nx") + record(7, "e") + out("y") + end)
 	f.Fuzz(func(t *testing.T, sent string) {
-		whole, single := receive("GET", strings.NewReader(sent)), receive("GET", iotest.OneByteReader(strings.NewReader(sent)))
+		whole := receive("GET", strings.NewReader(sent))
+		single := receive("GET", iotest.OneByteReader(strings.NewReader(sent)))
 		if !strings.HasPrefix(whole, single) { // stderr after the body is read only if it has arrived
 			t.Errorf("%q and %q", whole, single)
 		}
@@ -121,7 +124,8 @@ func TestAgainstGo(t *testing.T) {
 	}()
 	for _, row := range []struct{ param, body int }{{0, 0}, {127, 1}, {128, partSize}, {40000, partSize + 1}, {70000, 2 << 20}} {
 		c := NewConn(must.Get(net.Dial("unix", l.Addr().String())), must.Timeout, must.Timeout)
-		param, body := strings.Repeat("p", row.param), strings.Repeat("0123456", row.body)[:row.body]
+		param := strings.Repeat("p", row.param)
+		body := strings.Repeat("0123456", row.body)[:row.body]
 		must.NoError(t, c.Send(paramsOf(map[string]string{
 			"REQUEST_METHOD": "PUT", "SERVER_PROTOCOL": "HTTP/1.1", "REQUEST_URI": "/", "CONTENT_LENGTH": fmt.Sprint(row.body), "HTTP_A": param, "HTTP_B": param,
 		}), strings.NewReader(body), int64(row.body)))
@@ -136,7 +140,8 @@ func TestAgainstGo(t *testing.T) {
 func TestParamsStayWithinRecords(t *testing.T) {
 	value := strings.Repeat("v", 40000)
 	b := appendParams(nil, message.Header{{Name: "A", Value: value}, {Name: "B", Value: value}})
-	if size := 1 + 4 + 1 + len(value); len(b) != 2*size+3*headerSize || !bytes.HasPrefix(b[headerSize+size:], appendHeader(nil, typeParams, size)) {
+	size := 1 + 4 + 1 + len(value)
+	if len(b) != 2*size+3*headerSize || !bytes.HasPrefix(b[headerSize+size:], appendHeader(nil, typeParams, size)) {
 		t.Errorf("got %d bytes that begin with %q", len(b), b[:headerSize])
 	}
 }
@@ -170,7 +175,8 @@ func TestTimes(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			client, server := net.Pipe()
 			go row.serve(server)
-			c, start := NewConn(client, time.Minute, 50*time.Second), time.Now()
+			c := NewConn(client, time.Minute, 50*time.Second)
+			start := time.Now()
 			defer c.Close(func([]byte) {})
 			err := c.Send(nil, bytes.NewReader(make([]byte, row.has)), int64(row.size))
 			if err == nil {
@@ -186,7 +192,9 @@ func TestTimes(t *testing.T) {
 func TestReadWaitsOnlyForTheFirstByte(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		client, server := net.Pipe()
-		c, start, p := NewConn(client, time.Minute, time.Minute), time.Now(), make([]byte, 9)
+		c := NewConn(client, time.Minute, time.Minute)
+		start := time.Now()
+		p := make([]byte, 9)
 		defer c.Close(func([]byte) {})
 		go func() {
 			for _, part := range []string{out("\n") + out("ab") + out("c") + record(7, "e")[:8], "epad" + out("de")[:9], "epad" + end} {
@@ -216,13 +224,16 @@ func TestScriptGoesOnAfterItsResponse(t *testing.T) {
 				_, err := io.WriteString(server, out("Content-Length: 1\n\nx"))
 				for spent := time.Duration(0); spent < row.runs && err == nil; spent += 25 * time.Second {
 					time.Sleep(25 * time.Second)
-					if _, err = io.WriteString(server, out("more")); spent == 0 {
+					_, err = io.WriteString(server, out("more"))
+					if spent == 0 {
 						_, err = io.WriteString(server, record(7, "late"))
 					}
 				}
 				_, _ = io.WriteString(server, end)
 			}()
-			c, start, reported := NewConn(client, time.Minute, time.Minute), time.Now(), make(chan string)
+			c := NewConn(client, time.Minute, time.Minute)
+			start := time.Now()
+			reported := make(chan string)
 			must.NoError(t, c.Send(nil, nil, 0))
 			must.Get(c.ReadResponse("GET", new(message.Header), new(message.Text)))
 			must.Get(io.ReadAll(c))

@@ -45,7 +45,8 @@ func (c *Conn) nextRecord() error {
 		return nil
 	case kind == typeStderr:
 		kept, err := c.in.Peek(min(length, maxStderr-len(c.stderr)))
-		if c.stderr = append(c.stderr, kept...); err == nil {
+		c.stderr = append(c.stderr, kept...)
+		if err == nil {
 			_, err = c.in.Discard(length)
 		}
 		return cut(err)
@@ -72,7 +73,9 @@ func cut(err error) error {
 func (c *Conn) readOutput(p []byte) (n int) {
 	for n < len(p) && c.advance(n == 0) {
 		m, err := c.in.Read(p[n:min(len(p), n+c.stdout)])
-		n, c.stdout, c.end = n+m, c.stdout-m, cut(err)
+		n = n + m
+		c.stdout = c.stdout - m
+		c.end = cut(err)
 	}
 	c.advance(false)
 	return n

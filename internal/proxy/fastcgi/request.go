@@ -51,7 +51,8 @@ func (c *Conn) sendBody(b []byte, body io.Reader, size int64) error {
 			if _, err := io.ReadFull(body, b[len(b):len(b)+n]); err != nil {
 				return err
 			}
-			b, size = b[:len(b)+n], size-int64(n)
+			b = b[:len(b)+n]
+			size = size - int64(n)
 		}
 		if size == 0 {
 			b = appendHeader(b, typeStdin, 0)
@@ -63,7 +64,8 @@ func (c *Conn) sendBody(b []byte, body io.Reader, size int64) error {
 		} else if err != nil {
 			return nil
 		}
-		if c.renew(); size == 0 { // a server may be silent while it reads
+		c.renew()
+		if size == 0 { // a server may be silent while it reads
 			return nil
 		}
 		b = b[:0]
@@ -78,7 +80,8 @@ func appendParams(b []byte, params message.Header) []byte {
 	for i := range params {
 		name, value := params[i].Name, params[i].Value
 		if len(pairs)+len(name)+len(value) > MaxParam {
-			b, pairs = appendRecord(b, typeParams, pairs), pairs[:0]
+			b = appendRecord(b, typeParams, pairs)
+			pairs = pairs[:0]
 		}
 		pairs = appendLength(appendLength(pairs, len(name)), len(value))
 		pairs = append(append(pairs, name...), value...)

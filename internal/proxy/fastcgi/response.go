@@ -62,11 +62,13 @@ func (c *Conn) readHead(text *message.Text) (string, error) {
 		if err != nil {
 			return "", cut(err)
 		}
-		if c.stdout--; b == '\n' && lineEmpty {
+		c.stdout--
+		if b == '\n' && lineEmpty {
 			c.advance(false)
 			return text.Copy(head), nil
 		}
-		head, lineEmpty = append(head, b), b == '\n' || b == '\r' && lineEmpty
+		head = append(head, b)
+		lineEmpty = b == '\n' || b == '\r' && lineEmpty
 	}
 	return "", fmt.Errorf("headers longer than %d bytes", maxHead)
 }
@@ -78,7 +80,8 @@ func parseFields(head string, h *message.Header, text *message.Text) error {
 			continue
 		}
 		name, ok := text.Canonical(spelling)
-		if value = textproto.TrimString(value); !ok || strings.ContainsAny(value, "\x00\r") { // other control bytes may stay: RFC 9110, Section 5.5
+		value = textproto.TrimString(value)
+		if !ok || strings.ContainsAny(value, "\x00\r") { // other control bytes may stay: RFC 9110, Section 5.5
 			return fmt.Errorf("bad header %.40q", line)
 		}
 		if len(*h) == maxLines {
@@ -91,7 +94,8 @@ func parseFields(head string, h *message.Header, text *message.Text) error {
 
 // takeStatus removes the Status header, and returns the response's status: RFC 3875, Section 6.3.3.
 func takeStatus(h *message.Header) (int, error) {
-	value, stated := h.Get("Status"), h.Has("Status")
+	value := h.Get("Status")
+	stated := h.Has("Status")
 	h.Del("Status")
 	switch {
 	case !stated && h.Has("Location"):
@@ -114,7 +118,8 @@ func (c *Conn) Read(p []byte) (int, error) {
 		return n, c.end
 	}
 	n := c.readOutput(p[:min(int64(len(p)), c.left)])
-	if c.left -= int64(n); c.left == 0 {
+	c.left -= int64(n)
+	if c.left == 0 {
 		return n, io.EOF
 	}
 	return n, cut(c.end)

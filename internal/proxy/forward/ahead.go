@@ -48,7 +48,8 @@ func (x *exchange) newFeed(body responseBody, h *message.Header) *feed {
 	on := x.transfer().BufferResponses
 	// gRPC's applications count on flow control.
 	f.watches = (on == nil || *on) && !x.in.duplex && !strings.EqualFold(h.Get("X-Accel-Buffering"), "no")
-	f.x, f.body = x, body
+	f.x = x
+	f.body = body
 	return f
 }
 
@@ -70,7 +71,8 @@ func (f *feed) Read(p []byte) (int, error) {
 		return n, err
 	}
 	more := copy(p[n:], f.rest)
-	if f.rest = f.rest[more:]; len(f.rest) > 0 {
+	f.rest = f.rest[more:]
+	if len(f.rest) > 0 {
 		return n + more, nil
 	}
 	return n + more, f.err
@@ -78,7 +80,8 @@ func (f *feed) Read(p []byte) (int, error) {
 
 // note takes the result of a read from the server. At the end it frees the server, before the client has the last part.
 func (f *feed) note(err error) {
-	if f.err = err; err == io.EOF {
+	f.err = err
+	if err == io.EOF {
 		f.trailer = f.body.Trailer()
 		f.x.in.endUpload()
 		f.body.Release()
@@ -101,7 +104,8 @@ func (f *feed) send(w message.ResponseWriter, part []byte, flushes bool) (err er
 }
 
 func (f *feed) watch() (start time.Time) {
-	if wait := allowedWrite + patience - f.lag; f.timer == nil {
+	wait := allowedWrite + patience - f.lag
+	if f.timer == nil {
 		f.timer = time.AfterFunc(wait, f.readAhead)
 	} else {
 		f.timer.Reset(wait)
@@ -110,7 +114,8 @@ func (f *feed) watch() (start time.Time) {
 }
 
 func (f *feed) unwatch(start time.Time) {
-	f.ahead, f.lag = !f.timer.Stop(), max(0, f.lag+time.Since(start)-allowedWrite)
+	f.ahead = !f.timer.Stop()
+	f.lag = max(0, f.lag+time.Since(start)-allowedWrite)
 }
 
 // readAhead moves the body into the buffer. Without room there, it goes on at the client's pace.
@@ -126,7 +131,8 @@ func (f *feed) readAhead() {
 			n, err := f.body.Read(part[:])
 			f.mu.Lock()
 			f.rest = part[:n]
-			if f.note(err); err != nil && err != io.EOF {
+			f.note(err)
+			if err != nil && err != io.EOF {
 				f.body.Abort() // the client still gets what has arrived
 			}
 		}
@@ -148,13 +154,18 @@ func (f *feed) readAhead() {
 func (f *feed) close() {
 	if !f.ahead {
 		feeds := &f.x.handler.feeds
-		f.x, f.body, f.lag, f.err, f.trailer = nil, nil, 0, nil, nil
+		f.x = nil
+		f.body = nil
+		f.lag = 0
+		f.err = nil
+		f.trailer = nil
 		feeds.Put(f)
 		return
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.stopping = true; f.err == nil { // otherwise the connection may already serve another request
+	f.stopping = true
+	if f.err == nil { // otherwise the connection may already serve another request
 		f.body.Abort()
 	}
 	for f.changed.Broadcast(); !f.stopped; {

@@ -23,7 +23,8 @@ func (x *exchange) refuse(status int) { x.sendError(&x.out, status, "") }
 // sendError sends the page in file, or else the rule's error page, or else the status as text.
 func (x *exchange) sendError(w message.ResponseWriter, status int, file string) {
 	p, ok := x.config.pages[file]
-	if x.out.own = true; !ok {
+	x.out.own = true
+	if !ok {
 		x.detour.failing = true
 		p, ok = x.errorPage(status, false)
 	}
@@ -90,7 +91,8 @@ func safeLocation(template model.Template, location string) string {
 	}
 	path, query, hasQuery := strings.Cut(location, "?")
 	if strings.ContainsAny(path, "\\\t") {
-		if location = strings.NewReplacer(`\`, "%5C", "\t", "%09").Replace(path); hasQuery {
+		location = strings.NewReplacer(`\`, "%5C", "\t", "%09").Replace(path)
+		if hasQuery {
 			location += "?" + query
 		}
 	}

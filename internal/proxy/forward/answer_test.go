@@ -46,7 +46,8 @@ func TestGuards(t *testing.T) {
 		r.check("after the wait", []string{from("[2001:db8::1]:1"), from("[2001:db8::1]:1")}, []string{"200 []", "429 [10]"})
 	})
 	inMemory(t, "max_client_requests", func(r *rig) {
-		r.config.MaxClientRequests, r.config.TrustedProxies = 1, networks("203.0.113.0/24")
+		r.config.MaxClientRequests = 1
+		r.config.TrustedProxies = networks("203.0.113.0/24")
 		r.addServer(func(_ http.ResponseWriter, q *http.Request) {
 			if q.URL.Path == "/slow" {
 				time.Sleep(time.Second)
@@ -69,7 +70,9 @@ func TestGuards(t *testing.T) {
 }
 
 func TestFloodOfAddressesFreesNoHeavyUser(t *testing.T) {
-	l, limit, heavy := newLimiter(), model.Limit{Requests: 5, Per: 24 * time.Hour}, netip.MustParseAddr("192.0.2.1")
+	l := newLimiter()
+	limit := model.Limit{Requests: 5, Per: 24 * time.Hour}
+	heavy := netip.MustParseAddr("192.0.2.1")
 	for range 5 {
 		l.take("", limit, heavy)
 	}
@@ -100,7 +103,8 @@ func TestRedirects(t *testing.T) {
 		})
 	}
 	inMemory(t, "canonical, behind a proxy that ends TLS", func(r *rig) {
-		r.site.Canonical, r.config.TrustedProxies = "https://example.com", networks("203.0.113.7/32")
+		r.site.Canonical = "https://example.com"
+		r.config.TrustedProxies = networks("203.0.113.7/32")
 		r.addServer(saying("ok"))
 		r.check("Location", r.get("/a?b").header.Get("Location"), "https://example.com/a?b")
 		r.check("no loop", r.get("/a?b", "X-Forwarded-Proto: https").body, "ok")
@@ -135,14 +139,17 @@ func TestAnswersAndErrorPages(t *testing.T) {
 
 func TestPrepareRefusesBadFiles(t *testing.T) {
 	r := newRig(t, false)
-	folder, text := t.TempDir(), r.file("ca.pem", "text")
+	folder := t.TempDir()
+	text := r.file("ca.pem", "text")
 	for want, pool := range map[string]model.Pool{
 		"pool web: read page: open " + folder + "/x: no such file or directory":         {SorryPage: folder + "/x"},
 		"pool web: read page: " + folder + ": expected a regular file of at most 4 MiB": {SorryPage: folder},
 		"pool web: " + text + ": expected certificates in PEM format":                   {TLS: &model.ServerTLS{CAFile: text}},
 	} {
-		*r.pool, r.pool.Name = pool, "web"
-		r.pool.At.File, r.pool.At.Line = "f", 7
+		*r.pool = pool
+		r.pool.Name = "web"
+		r.pool.At.File = "f"
+		r.pool.At.Line = 7
 		_, err := New(Options{}).Prepare(&r.config)
 		r.check("error", fmt.Sprint(err), "f:7: "+want)
 	}

@@ -35,7 +35,8 @@ func (x *exchange) authorize(guards ...*model.Guards) bool {
 		}
 		basic := x.config.auth.basic[g.BasicAuth]
 		v := x.decide(verdict{users: basic.users}, x.checkPassword)
-		if v.challenge = basic.challenge; !x.obey(v) {
+		v.challenge = basic.challenge
+		if !x.obey(v) {
 			return false
 		}
 	}
@@ -51,7 +52,8 @@ func (x *exchange) authorize(guards ...*model.Guards) bool {
 func (x *exchange) decide(v verdict, ask func(*verdict)) verdict {
 	i := slices.IndexFunc(x.auth.verdicts, func(had verdict) bool { return had.users == v.users && had.uri == v.uri })
 	if i < 0 {
-		i, x.auth.verdicts = len(x.auth.verdicts), append(x.auth.verdicts, v)
+		i = len(x.auth.verdicts)
+		x.auth.verdicts = append(x.auth.verdicts, v)
 		ask(&x.auth.verdicts[i])
 	}
 	return x.auth.verdicts[i]

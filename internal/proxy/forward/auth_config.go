@@ -34,7 +34,8 @@ func (c *Config) Warnings() []syntax.Finding {
 }
 
 func (a *authConfig) prepare(c *model.Config, log *slog.Logger) (bad model.FileErrors) {
-	a.basic, a.uris = map[*model.BasicAuth]basicGuard{}, map[*model.AuthRequest]route.Template{}
+	a.basic = map[*model.BasicAuth]basicGuard{}
+	a.uris = map[*model.AuthRequest]route.Template{}
 	lists := map[string]*htpasswd.List{}
 	add := func(at syntax.Position, g *model.Guards) {
 		if g.BasicAuth != nil {

@@ -28,7 +28,8 @@ func (x *exchange) askServer(v *verdict) {
 	switch status := answer.status; {
 	case status/100 == 2:
 	case status == http.StatusUnauthorized, status == http.StatusForbidden:
-		v.refusal, v.challenge = status, slices.Collect(answer.header.Values("Www-Authenticate"))
+		v.refusal = status
+		v.challenge = slices.Collect(answer.header.Values("Www-Authenticate"))
 	default:
 		v.refusal = http.StatusInternalServerError
 		x.Err = fmt.Errorf("auth_request: expected status 2xx, 401 or 403, got %d", status)
@@ -46,8 +47,15 @@ func (x *exchange) subrequest(uri string, answer *authAnswer) {
 		}
 	}()
 	sub.begin(x.peer, answer, x.question())
-	sub.auth.sub, sub.config, sub.trusted = true, x.config, x.trusted
-	sub.request, sub.Client, sub.Site, sub.Path, sub.User, sub.id = x.request, x.Client, x.Site, x.Path, x.User, x.id
+	sub.auth.sub = true
+	sub.config = x.config
+	sub.trusted = x.trusted
+	sub.request = x.request
+	sub.Client = x.Client
+	sub.Site = x.Site
+	sub.Path = x.Path
+	sub.User = x.User
+	sub.id = x.id
 	sub.reroute(uri, model.Internal)
 	sub.follow()
 	sub.out.finish()
@@ -56,7 +64,10 @@ func (x *exchange) subrequest(uri string, answer *authAnswer) {
 // question returns the client's request as a GET without a body. It has no header that asks for another status than 2xx.
 func (x *exchange) question() *message.Request {
 	r := new(*x.Request)
-	r.Method, r.Header, r.Body, r.ContentLength = http.MethodGet, slices.Clone(r.Header), nil, 0
+	r.Method = http.MethodGet
+	r.Header = slices.Clone(r.Header)
+	r.Body = nil
+	r.ContentLength = 0
 	r.Version = message.HTTP11 // an aborted answer must not reset an HTTP/1.0 client's connection
 	r.Header.DeleteFunc(func(name string) bool {
 		return name == "Content-Length" || name == "Upgrade" || name == "Range" || strings.HasPrefix(name, "If-")
@@ -66,7 +77,10 @@ func (x *exchange) question() *message.Request {
 
 // forSubrequest returns actions that leave a response as it is. An error page must not turn a failure into consent.
 func forSubrequest(a route.Actions) *route.Actions {
-	a.ErrorPages, a.ResponseEdits, a.Compress, a.AccelRedirect = nil, nil, nil, nil
+	a.ErrorPages = nil
+	a.ResponseEdits = nil
+	a.Compress = nil
+	a.AccelRedirect = nil
 	return &a
 }
 
@@ -85,7 +99,8 @@ func (a *authAnswer) WriteHeader(status int) {
 }
 
 func (a *authAnswer) Write(p []byte) (int, error) {
-	if a.size += len(p); a.size > maxAuthBody {
+	a.size += len(p)
+	if a.size > maxAuthBody {
 		return 0, errAuthBody
 	}
 	return len(p), nil

@@ -40,7 +40,8 @@ func TestBasicAuth(t *testing.T) {
 		inMemory(t, name, func(r *rig) {
 			r.addMirror()
 			r.needPassword()
-			got, want := r.get("/", c.header), `401 [Basic realm="\"Staff\""]`
+			got := r.get("/", c.header)
+			want := `401 [Basic realm="\"Staff\""]`
 			if c.user != "" {
 				want = "200 []"
 			}

@@ -26,7 +26,8 @@ func (w *wire) skipHead() bool {
 func steadyClient(t testing.TB, size int, cached bool) func() {
 	r := newRig(t, true)
 	if cached {
-		r.config.CacheSize, r.site.Default.Cache = 1<<20, &model.Cache{TTL: time.Hour}
+		r.config.CacheSize = 1 << 20
+		r.site.Default.Cache = &model.Cache{TTL: time.Hour}
 	}
 	response := fmt.Appendf(nil, "HTTP/1.1 200 OK\r\nServer: nginx\r\nCache-Control: max-age=3600\r\nContent-Type: text/css\r\n"+
 		"Content-Length: %d\r\nConnection: keep-alive\r\nETag: \"1\"\r\nAccept-Ranges: bytes\r\n\r\n%s", size, bytes.Repeat([]byte("x"), size))

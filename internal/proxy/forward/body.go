@@ -57,12 +57,15 @@ func (b *requestBody) Read(p []byte) (int, error) {
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.size += int64(n); b.limit > 0 && b.size > b.limit {
-		n, err = 0, errBodyTooLarge
+	b.size += int64(n)
+	if b.limit > 0 && b.size > b.limit {
+		n = 0
+		err = errBodyTooLarge
 	}
 	// With net/http, a read that times out cancels the request's context, so stop may have got the lock first.
 	timedOut := err != nil && !b.duplex && time.Since(start) >= b.x.clientRead()
-	if b.ended = err == io.EOF; !b.ended && (!b.stopped || timedOut) {
+	b.ended = err == io.EOF
+	if !b.ended && (!b.stopped || timedOut) {
 		b.err = err
 	}
 	return n, err
@@ -79,7 +82,8 @@ func (b *requestBody) state() (ended bool, err error) {
 func (b *requestBody) stop() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.stopped = true; !b.ended {
+	b.stopped = true
+	if !b.ended {
 		b.interrupted.Store(b.x.Request.Context.Err() == nil)
 		b.setDeadline(time.Unix(1, 0))
 	}
@@ -90,7 +94,11 @@ func (b *requestBody) drop() {
 	if b.spooled != nil {
 		b.spooled.Close()
 	}
-	b.collected, b.spooled, b.streamed, b.ended, b.err = b.collected[:0], nil, false, true, nil
+	b.collected = b.collected[:0]
+	b.spooled = nil
+	b.streamed = false
+	b.ended = true
+	b.err = nil
 }
 
 // statusOfBody returns the status for an error of the client's body.

@@ -249,7 +249,9 @@ func TestReadAheadBesideSplice(t *testing.T) {
 			}
 		}
 	})
-	r.pool.Servers[0].MaxConn, r.pool.Queue, r.pool.QueueTimeout = 1, 1, 30*time.Second
+	r.pool.Servers[0].MaxConn = 1
+	r.pool.Queue = 1
+	r.pool.QueueTimeout = 30 * time.Second
 	w := r.connect()
 	w.send(get)
 	w.head()

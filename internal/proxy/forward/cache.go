@@ -42,4 +42,8 @@ func (o *origin) Fetch(w message.ResponseWriter, r *message.Request) { (*exchang
 
 func (o *origin) Failed() bool { return o.out.own }
 
-func (o *origin) Recover() { o.out.own, o.detour.failing, o.out.cookie = false, false, "" }
+func (o *origin) Recover() {
+	o.out.own = false
+	o.detour.failing = false
+	o.out.cookie = ""
+}

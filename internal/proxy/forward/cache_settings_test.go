@@ -22,11 +22,13 @@ func TestCacheBehindRules(t *testing.T) {
 		r.check("purged", n, 1)
 	})
 	inMemory(t, "a stale response comes before the error page", func(r *rig) {
-		r.config.CacheSize, r.site.Default.Cache = 1<<20, &model.Cache{TTL: time.Minute, StaleOnError: time.Hour}
+		r.config.CacheSize = 1 << 20
+		r.site.Default.Cache = &model.Cache{TTL: time.Minute, StaleOnError: time.Hour}
 		r.site.Default.ErrorPages = []model.ErrorPage{{Statuses: []int{502}, Redirect: "/sorry"}}
 		r.site.Default.ResponseHeaders = []model.HeaderEdit{{Op: model.Set, Name: "X-Cache", Value: "{cache_status}"}}
 		r.addRawServer(func(w *wire) {
-			if w.head(); time.Now().Minute() == 0 {
+			w.head()
+			if time.Now().Minute() == 0 {
 				w.send("HTTP/1.1 200 OK|Connection: close|Content-Length: 4||page")
 			}
 		})

@@ -13,7 +13,8 @@ import (
 
 // addCountingServer turns the cache on, and adds a server whose body is the number of the request.
 func (r *rig) addCountingServer(vary string) {
-	r.config.CacheSize, r.site.Default.Cache = 1<<20, &model.Cache{TTL: time.Hour}
+	r.config.CacheSize = 1 << 20
+	r.site.Default.Cache = &model.Cache{TTL: time.Hour}
 	n := 0
 	r.addServer(func(w http.ResponseWriter, _ *http.Request) {
 		n++
@@ -59,7 +60,8 @@ func TestCache(t *testing.T) {
 		r.check("after a POST", r.get("/").body, "4")
 	})
 	inMemory(t, "a cut body is not stored", func(r *rig) {
-		r.config.CacheSize, r.site.Default.Cache = 1<<20, &model.Cache{TTL: time.Hour}
+		r.config.CacheSize = 1 << 20
+		r.site.Default.Cache = &model.Cache{TTL: time.Hour}
 		r.addRawServer(func(w *wire) {
 			w.head()
 			w.send("HTTP/1.1 200 OK|Transfer-Encoding: chunked||2|he|")
@@ -72,7 +74,8 @@ func TestCache(t *testing.T) {
 // BenchmarkCacheHit is BenchmarkProxy for 1,000 bytes from the cache.
 func BenchmarkCacheHit(b *testing.B) {
 	r := newRig(b, true)
-	r.config.CacheSize, r.site.Default.Cache = 1<<20, &model.Cache{}
+	r.config.CacheSize = 1 << 20
+	r.site.Default.Cache = &model.Cache{}
 	r.addServer(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Cache-Control", "public, max-age=3600")
 		w.Header().Set("Etag", `"1"`)

@@ -8,14 +8,19 @@ import (
 
 // identifyClient finds the client's address and scheme. Only a trusted proxy can name others than the connection's.
 func (x *exchange) identifyClient() {
-	q, header := &x.request, x.Request.Header
-	q.Client, q.ForwardedFor, q.Scheme = x.peer.remote, x.peer.ip, "http"
+	q := &x.request
+	header := x.Request.Header
+	q.Client = x.peer.remote
+	q.ForwardedFor = x.peer.ip
+	q.Scheme = "http"
 	if x.Request.TLS != nil {
 		q.Scheme = "https"
 	}
-	if x.trusted = x.config.trusts(q.Client.Addr()); x.trusted {
+	x.trusted = x.config.trusts(q.Client.Addr())
+	if x.trusted {
 		if chain := header.Join("X-Forwarded-For", ", "); chain != "" {
-			q.Client, q.ForwardedFor = x.config.clientIn(chain, q.Client), x.Request.Text.Concat(chain, ", ", x.peer.ip)
+			q.Client = x.config.clientIn(chain, q.Client)
+			q.ForwardedFor = x.Request.Text.Concat(chain, ", ", x.peer.ip)
 		}
 		// The last value is the trusted proxy's own, if it appends to what a client sent.
 		_, last := cutLast(header.Join("X-Forwarded-Proto", ","))
@@ -35,7 +40,8 @@ func (c *Config) trusts(addr netip.Addr) bool {
 func (c *Config) clientIn(chain string, client netip.AddrPort) netip.AddrPort {
 	for chain != "" && c.trusts(client.Addr()) {
 		var last string
-		if chain, last = cutLast(chain); last == "" {
+		chain, last = cutLast(chain)
+		if last == "" {
 			continue
 		}
 		hop := parseAddrPort(last)

@@ -68,7 +68,8 @@ func (b *requestBody) fill(size int) error {
 			b.collected = append(make([]byte, 0, min(max(4*have, 1<<10+1), size+1)), b.collected...)
 		}
 		n, err := b.Read(b.collected[len(b.collected):cap(b.collected)])
-		if b.collected = b.collected[:len(b.collected)+n]; err != nil && err != io.EOF {
+		b.collected = b.collected[:len(b.collected)+n]
+		if err != nil && err != io.EOF {
 			return err
 		}
 	}

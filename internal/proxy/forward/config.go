@@ -93,7 +93,8 @@ func (c *Config) addPool(m *model.Pool) error {
 			if err != nil {
 				return fmt.Errorf("read CA file: %w", err)
 			}
-			if p.tls.RootCAs = x509.NewCertPool(); !p.tls.RootCAs.AppendCertsFromPEM(input.PlainKeys(input.Text(string(roots)))) {
+			p.tls.RootCAs = x509.NewCertPool()
+			if !p.tls.RootCAs.AppendCertsFromPEM(input.PlainKeys(input.Text(string(roots)))) {
 				return fmt.Errorf("%s: expected certificates in PEM format", m.TLS.CAFile)
 			}
 		}

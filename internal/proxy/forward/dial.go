@@ -50,7 +50,8 @@ func (x *exchange) serverHost() string {
 
 // setReuse applies a pool's settings to its client for HTTP/2.
 func setReuse(t *http.Transport, r model.Reuse) {
-	t.DisableKeepAlives, t.IdleConnTimeout = r.Off, cmp.Or(r.IdleTimeout, t.IdleConnTimeout)
+	t.DisableKeepAlives = r.Off
+	t.IdleConnTimeout = cmp.Or(r.IdleTimeout, t.IdleConnTimeout)
 }
 
 // proxyHeader returns a PROXY protocol header. Both addresses must be of one family, which those that a trusted proxy
@@ -90,7 +91,8 @@ func (h *Handler) connect(p *pool, key http1.Key) (net.Conn, error) {
 		config := key.TLS.Clone()
 		config.ServerName = key.Name
 		secure := tls.Client(conn, config)
-		conn, err = secure, secure.HandshakeContext(ctx)
+		conn = secure
+		err = secure.HandshakeContext(ctx)
 		if err == nil && p.http2 != nil && secure.ConnectionState().NegotiatedProtocol != "h2" {
 			err = errors.New("the server does not offer HTTP/2")
 		}

@@ -37,7 +37,8 @@ func TestReuse(t *testing.T) {
 		"one client's stays 4 s": {model.Pool{SendProxy: 1, Reuse: model.Reuse{IdleTimeout: 60 * s}}, 5 * s, 6},
 	} {
 		inMemory(t, name, func(r *rig) {
-			r.pool.Reuse, r.pool.SendProxy = row.pool.Reuse, row.pool.SendProxy
+			r.pool.Reuse = row.pool.Reuse
+			r.pool.SendProxy = row.pool.SendProxy
 			var connections atomic.Int64
 			r.addRawServer(func(w *wire) {
 				for connections.Add(1); w.head() != ""; w.send("HTTP/1.1 204 OK||") {
@@ -58,7 +59,8 @@ func TestReuse(t *testing.T) {
 	}
 	for name, reuse := range map[string]model.Reuse{"off": {Off: true}, "idle_timeout": {IdleTimeout: s}} {
 		inMemory(t, name+" with HTTP/2", func(r *rig) {
-			r.pool.Protocol, r.pool.Reuse = model.HTTP2, reuse
+			r.pool.Protocol = model.HTTP2
+			r.pool.Reuse = reuse
 			var connections sync.Map
 			r.addServer(func(_ http.ResponseWriter, q *http.Request) {
 				_, known := connections.LoadOrStore(q.Context().Value(connKey{}), true)

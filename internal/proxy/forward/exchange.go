@@ -53,7 +53,9 @@ func (s *scratch) reset() {
 	s.fields.Reset()
 	s.cachedFields.Reset()
 	s.scriptParams.Reset()
-	if s.wire, s.limits = s.wire[:0], s.limits[:0]; cap(s.wire) > 16<<10 {
+	s.wire = s.wire[:0]
+	s.limits = s.limits[:0]
+	if cap(s.wire) > 16<<10 {
 		s.wire = nil
 	}
 }
@@ -61,17 +63,24 @@ func (s *scratch) reset() {
 var exchanges = sync.Pool{New: func() any { return new(exchange) }}
 
 func (x *exchange) begin(p *peer, w message.Client, r *message.Request) {
-	x.Request, x.Start = r, time.Now()
-	x.handler, x.config, x.peer, x.timeout = p.handler, p.handler.config.Load(), p, defaultTimeout
+	x.Request = r
+	x.Start = time.Now()
+	x.handler = p.handler
+	x.config = p.handler.config.Load()
+	x.peer = p
+	x.timeout = defaultTimeout
 	p.notice(r.Header)
-	x.out.x, x.out.client = x, w
-	x.in.x, x.in.ended = x, r.ContentLength == 0
+	x.out.x = x
+	x.out.client = w
+	x.in.x = x
+	x.in.ended = r.ContentLength == 0
 }
 
 // end also runs after abort.
 func (x *exchange) end() {
 	x.Request = cmp.Or(x.detour.original, x.Request)
-	x.Total, x.BytesIn = time.Since(x.Start), x.BytesIn+x.in.size
+	x.Total = time.Since(x.Start)
+	x.BytesIn = x.BytesIn + x.in.size
 	if x.Err != nil && x.Status != StatusClientLeft && (x.Status >= 500 || x.out.cut) {
 		x.handler.logFailure(&x.Record)
 	}
@@ -94,7 +103,8 @@ func (x *exchange) serve(listener string) {
 	wellFormed := x.describe(listener)
 	match := x.lookup()
 	if match.Site != nil {
-		x.Site, x.Path = match.Site.Site, match.Path
+		x.Site = match.Site.Site
+		x.Path = match.Path
 	}
 
 	refusal := 0
@@ -106,7 +116,8 @@ func (x *exchange) serve(listener string) {
 	case !wellFormed:
 		refusal = http.StatusBadRequest
 	}
-	if x.detour.final = refusal != 0; x.detour.final {
+	x.detour.final = refusal != 0
+	if x.detour.final {
 		x.refuse(refusal)
 	} else {
 		x.run(&match)
@@ -117,7 +128,8 @@ func (x *exchange) serve(listener string) {
 // describe fills in x.request. It reports whether the request can be written as HTTP/1.1 without changing its meaning:
 // HTTP/2 has no request line, so a front lets spaces through.
 func (x *exchange) describe(listener string) bool {
-	r, q := x.Request, &x.request
+	r := x.Request
+	q := &x.request
 	*q = route.Request{Listener: listener, Method: r.Method, Host: r.Host, Header: r.Header, Local: x.peer.local, Protocol: r.Proto}
 	if r.TLS != nil {
 		q.SNI = r.TLS.ServerName

@@ -35,7 +35,8 @@ func (x *exchange) findScript(match *route.Match) bool {
 // runScript runs a script that "files" has found.
 func (x *exchange) runScript(file *static.File) {
 	x.setScriptRoot()
-	x.request.Script.Name, x.request.Script.PathInfo = file.Name, file.PathInfo
+	x.request.Script.Name = file.Name
+	x.request.Script.PathInfo = file.PathInfo
 	if x.fitsFastCGI() {
 		x.usePool(x.actions.Files.PHP)
 	}
@@ -43,7 +44,8 @@ func (x *exchange) runScript(file *static.File) {
 
 func (x *exchange) setScriptRoot() {
 	s := &x.request.Script
-	s.Root, s.RealRoot = x.actions.Script.Root, x.actions.Script.Root
+	s.Root = x.actions.Script.Root
+	s.RealRoot = x.actions.Script.Root
 	if x.config.table.Uses("real_root") {
 		s.RealRoot = static.RealRoot(s.Root)
 	}
@@ -52,7 +54,8 @@ func (x *exchange) setScriptRoot() {
 // fitsFastCGI refuses a request with a header that no record holds. PHP would hang up, and seem broken.
 func (x *exchange) fitsFastCGI() bool {
 	// Only a large header needs the sums for each name.
-	longest, all := len(x.request.Original()), 0
+	longest := len(x.request.Original())
+	all := 0
 	for _, f := range x.request.Header {
 		all += len(f.Name) + len(f.Value) + len(", ")
 	}
@@ -111,7 +114,8 @@ func afterLeaving(ctx context.Context, f func()) (stop func()) {
 func (x *exchange) endScript(conn *fastcgi.Conn) {
 	h, host, path, server := x.handler, strings.Clone(x.request.Host), strings.Clone(x.Path), x.ServerName // the script may outlive x
 	conn.Close(func(stderr []byte) {
-		if text := strings.TrimSpace(string(stderr)); text != "" && h.limiter.take("stderr", stderrLimit, netip.IPv4Unspecified()) == 0 {
+		text := strings.TrimSpace(string(stderr))
+		if text != "" && h.limiter.take("stderr", stderrLimit, netip.IPv4Unspecified()) == 0 {
 			h.options.Log.Warn("script wrote to stderr", "host", host, "path", path, "server", server, "text", text)
 		}
 	})

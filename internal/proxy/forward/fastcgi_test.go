@@ -56,7 +56,8 @@ func (s *scriptRun) read() {
 
 // addPHP adds a FastCGI server.
 func (r *rig) addPHP(serve func(*scriptRun)) {
-	r.pool.Protocol, r.site.Default.FastCGI = model.FCGI, &model.FastCGI{Root: "/remote"}
+	r.pool.Protocol = model.FCGI
+	r.site.Default.FastCGI = &model.FastCGI{Root: "/remote"}
 	r.addRawServer(func(w *wire) {
 		s := &scriptRun{wire: w, params: map[string]string{}}
 		s.read()
@@ -79,7 +80,8 @@ func TestParams(t *testing.T) {
 	inMemory(t, "all", func(r *rig) {
 		runs := make(chan *scriptRun, 2)
 		r.addPHP(func(s *scriptRun) { runs <- s; s.finish("Status: 201\nA: b\n\nmade") })
-		r.site.Hosts, r.config.TrustedProxies = []string{"example.com", "*"}, networks("203.0.113.7/32")
+		r.site.Hosts = []string{"example.com", "*"}
+		r.config.TrustedProxies = networks("203.0.113.7/32")
 		r.site.Default.FastCGI.Params = []model.Param{
 			{Name: "PHP_VALUE", Value: "a=1\nb={method}"}, {Name: "REDIRECT_STATUS", NotEmpty: true}, {Name: "EMPTY"}, {Name: "HTTP_B", Value: "own"},
 		}
@@ -262,7 +264,8 @@ func TestFoldersWithoutIndex(t *testing.T) {
 		const head = "<!DOCTYPE html>\n<title>Index of /&lt;a&gt;/</title>\n<h1>Index of /&lt;a&gt;/</h1>\n<pre><a href=\"../\">../</a>\n" +
 			"<a href=\"./a/\">a/</a>\n<a href=\"./b:%3C%23%3E\">b:&lt;#&gt;</a>\n"
 		r.expectPages(map[string]string{"GET /%3Ca%3E/": head + "<a href=\"./x.php\">x.php</a>\n</pre>\n"})
-		r.pool.Protocol, r.site.Default.Files.PHP = model.FCGI, "web"
+		r.pool.Protocol = model.FCGI
+		r.site.Default.Files.PHP = "web"
 		r.load()
 		r.expectPages(map[string]string{"GET /%3Ca%3E/": head + "</pre>\n"})
 	})

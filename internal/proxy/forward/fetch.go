@@ -47,13 +47,15 @@ func (x *exchange) fetch(w message.ResponseWriter, r *message.Request) {
 		return
 	}
 	x.prepare(r)
-	if x.in.duplex = a.pool.http2 != nil && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc"); !x.in.duplex {
+	x.in.duplex = a.pool.http2 != nil && strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc")
+	if !x.in.duplex {
 		if err := x.in.collect(); err != nil {
 			x.fail(err)
 			return
 		}
 	}
-	a.pick.Key, a.pick.Repeatable = x.hashKey(a.pool), x.repeatable()
+	a.pick.Key = x.hashKey(a.pool)
+	a.pick.Repeatable = x.repeatable()
 	if a.pool.Cookie != "" {
 		a.pick.Cookie, _ = x.request.Cookie(a.pool.Cookie)
 	}
@@ -62,7 +64,8 @@ func (x *exchange) fetch(w message.ResponseWriter, r *message.Request) {
 	}
 	var err error
 	for a.next, err = a.servers.Pick(r.Context, a.pick); a.next != nil; {
-		if err = x.try(); err == nil {
+		err = x.try()
+		if err == nil {
 			return
 		}
 		w.Header().Reset()
@@ -79,8 +82,13 @@ func (x *exchange) fetch(w message.ResponseWriter, r *message.Request) {
 // try sends the request to the next server. It returns an error only if it has written no final response.
 func (x *exchange) try() (err error) {
 	a := &x.attempt
-	a.server, a.next, a.received, a.released, a.outcome = a.next, nil, false, false, upstream.Failed
-	x.ServerName, x.ServerStatus = a.server.Address(), 0
+	a.server = a.next
+	a.next = nil
+	a.received = false
+	a.released = false
+	a.outcome = upstream.Failed
+	x.ServerName = a.server.Address()
+	x.ServerStatus = 0
 	a.reused = false
 	x.watchHang()
 	defer func() {
@@ -115,7 +123,8 @@ func (x *exchange) release() {
 // server gets the request instead.
 func (x *exchange) accept(status int) bool {
 	a := &x.attempt
-	x.FirstByte, x.ServerStatus = time.Since(x.Start), status
+	x.FirstByte = time.Since(x.Start)
+	x.ServerStatus = status
 	x.judgeResponse(status)
 	if slices.Contains(a.pool.RetryOn, status) && x.repeatable() && x.repeat(a.servers.Retry) {
 		return false
@@ -125,7 +134,8 @@ func (x *exchange) accept(status int) bool {
 	}
 	if a.pool.Cookie != "" {
 		if value := a.server.Cookie(); value != "" && value != a.pick.Cookie {
-			if x.out.cookie = a.pool.Cookie + "=" + value + "; Path=/; HttpOnly"; x.request.Scheme == "https" {
+			x.out.cookie = a.pool.Cookie + "=" + value + "; Path=/; HttpOnly"
+			if x.request.Scheme == "https" {
 				x.out.cookie += "; Secure"
 			}
 		}
@@ -136,10 +146,12 @@ func (x *exchange) accept(status int) bool {
 // fail answers a request for which no server has a response.
 func (x *exchange) fail(err error) {
 	a := &x.attempt
-	status, file := http.StatusBadGateway, ""
+	status := http.StatusBadGateway
+	file := ""
 	switch _, bodyErr := x.in.state(); {
 	case bodyErr != nil:
-		status, err = statusOfBody(bodyErr), bodyErr
+		status = statusOfBody(bodyErr)
+		err = bodyErr
 		if status == StatusClientLeft || status == http.StatusBadRequest && x.clientLeft() {
 			// The client may have closed only its half of the connection, and still read.
 			defer func() { x.Status = StatusClientLeft }()

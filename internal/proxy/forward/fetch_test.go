@@ -196,7 +196,8 @@ func TestPersistenceAndHash(t *testing.T) {
 		{On: model.Value, Name: "{host}{cookie.user}"},
 	} {
 		inMemory(t, string(key.On), func(r *rig) {
-			r.pool.Scheduler, r.pool.HashOn = model.ConsistentHash, key
+			r.pool.Scheduler = model.ConsistentHash
+			r.pool.HashOn = key
 			r.addServer(saying("1"))
 			r.addServer(saying("2"))
 			seen := map[string]bool{}
@@ -248,7 +249,8 @@ func TestServerTLS(t *testing.T) {
 			{model.ServerTLS{Name: "example.com"}, "502 Bad Gateway\n"},
 		} {
 			pool := *r.pool
-			pool.Protocol, pool.TLS = protocol, &row.settings
+			pool.Protocol = protocol
+			pool.TLS = &row.settings
 			r.config.Pools = []model.Pool{pool}
 			r.load()
 			first := r.get("/")

@@ -24,7 +24,8 @@ var errShortFile = errors.New("the file has become shorter while it was sent")
 
 // serveFile answers from a local folder.
 func (x *exchange) serveFile(match *route.Match) {
-	files, reads := x.actions.Files, x.request.Method == http.MethodGet || x.request.Method == http.MethodHead
+	files := x.actions.Files
+	reads := x.request.Method == http.MethodGet || x.request.Method == http.MethodHead
 	if !reads && files.PHP == "" && !files.RerouteIndex && files.NoIndex == "" {
 		x.refuseWrite()
 		return
@@ -78,10 +79,14 @@ func (x *exchange) refuseFile(err error) {
 }
 
 func (x *exchange) sendFile(file *static.File) {
-	h, r, size, modified := x.out.Header(), x.Request, file.Size, file.Modified
+	h := x.out.Header()
+	r := x.Request
+	size := file.Size
+	modified := file.Modified
 	h.Set("Content-Type", cmp.Or(static.Type(file.Name, x.actions.Files), "application/octet-stream"))
 	h.Set("Etag", r.Text.Concat(`"`, r.Text.Number(modified.Unix(), 16), "-", r.Text.Number(size, 16), `"`))
-	if x.out.own = true; message.IsConditional(r.Header) {
+	x.out.own = true
+	if message.IsConditional(r.Header) {
 		var content io.ReadSeeker = file.Content
 		if size < static.Small && r.Header.Has("Range") { // for several, a goroutine may read on when the descriptor is another file's
 			text, _ := io.ReadAll(io.LimitReader(content, size)) // a short one is noticed
@@ -96,7 +101,8 @@ func (x *exchange) sendFile(file *static.File) {
 	}
 	h.Set("Accept-Ranges", "bytes")
 	h.Set("Content-Length", r.Text.Number(size, 10))
-	if x.out.WriteHeader(http.StatusOK); r.Method != http.MethodHead {
+	x.out.WriteHeader(http.StatusOK)
+	if r.Method != http.MethodHead {
 		_, _ = fileWriter{&x.out}.ReadFrom(&io.LimitedReader{R: file.Content, N: size}) // the error is in x.out.err
 	}
 }
@@ -130,10 +136,12 @@ func (w fileWriter) send(rest *io.LimitedReader) (written int64, err error) {
 	for size := rest.N; written < size && err == nil; {
 		var n int64
 		rest.N = min(size-written, max(mostPerWrite, w.x.peer.gauge().Room()))
-		if n, err = toSocket(w).ReadFrom(rest); err == nil && rest.N > 0 {
+		n, err = toSocket(w).ReadFrom(rest)
+		if err == nil && rest.N > 0 {
 			return written + n, nil
 		}
-		written, w.err = written+n, err
+		written = written + n
+		w.err = err
 	}
 	return written, err
 }

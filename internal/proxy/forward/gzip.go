@@ -68,7 +68,8 @@ func (w *responseWriter) releaseGzip() {
 // isText reports whether a media type is worth compressing. Event streams are not: they would hold a compressor for hours.
 func isText(contentType string) bool {
 	media, _, _ := strings.Cut(contentType, ";")
-	switch media = strings.ToLower(strings.TrimSpace(media)); media {
+	media = strings.ToLower(strings.TrimSpace(media))
+	switch media {
 	case "text/event-stream":
 		return false
 	case "application/json", "application/javascript", "application/x-javascript", "application/xml", "application/wasm":

@@ -76,7 +76,8 @@ func (h *Handler) Set(c *Config) {
 // Open returns the handler for a client's connection to a listener's address. It answers an upgrade only when that has ended.
 func (h *Handler) Open(listener string, socket net.Conn) message.Handler {
 	p := newPeer(socket)
-	p.handler, p.listener = h, listener
+	p.handler = h
+	p.listener = listener
 	return p
 }
 

@@ -77,9 +77,12 @@ func passesFrom(trusted bool, name string) bool {
 // prepare sets the host, the target and the headers that the server gets.
 func (x *exchange) prepare(r *message.Request) {
 	q := &x.request
-	x.host, x.target, x.fields = r.Host, x.Request.Target, x.fields[:0]
+	x.host = r.Host
+	x.target = x.Request.Target
+	x.fields = x.fields[:0]
 	if x.actions.ReplacePrefix != nil || q.OriginalURI != "" || !strings.HasPrefix(x.target, "/") {
-		if x.target = x.actions.ServerPath(q); q.Query != "" || q.ForceQuery {
+		x.target = x.actions.ServerPath(q)
+		if q.Query != "" || q.ForceQuery {
 			x.target += "?" + q.Query
 		}
 	}

@@ -34,7 +34,8 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 	x.Connect = time.Since(x.Start)
 	conn.Begin(a.r.Context, x.serverRead(), x.serverWrite())
 	defer func() {
-		if x.in.endUpload(); !a.released {
+		x.in.endUpload()
+		if !a.released {
 			conn.Release()
 		}
 	}()

@@ -45,7 +45,8 @@ func (x *exchange) tryHTTP2() error {
 	defer s.end()
 
 	var interim interimRelay
-	request, transport := s.request(ctx, x, &interim), http.RoundTripper(a.pool.http2)
+	request := s.request(ctx, x, &interim)
+	transport := http.RoundTripper(a.pool.http2)
 	if a.pool.SendProxy != 0 { // the header names one client, so the connection is not shared
 		conn, err := a.pool.http2.NewClientConn(request.Context(), "http", request.URL.Host)
 		if err != nil {
@@ -96,7 +97,8 @@ func (s *stream) request(ctx context.Context, x *exchange, interim *interimRelay
 	target.Opaque, target.RawQuery, target.ForceQuery = strings.Cut(strings.Clone(x.target), "?")
 	if strings.HasPrefix(target.Opaque, "//") { // which Opaque would take for a host
 		target.Path, _ = url.PathUnescape(target.Opaque)
-		target.RawPath, target.Opaque = target.Opaque, ""
+		target.RawPath = target.Opaque
+		target.Opaque = ""
 	}
 	out := &http.Request{Method: strings.Clone(r.Method), URL: target, Host: strings.Clone(x.host), Header: x.fields.Clone().Map()}
 	if out.Header["User-Agent"] == nil {
@@ -113,7 +115,8 @@ func (s *stream) request(ctx context.Context, x *exchange, interim *interimRelay
 
 // addBody gives out the client's body. The Transport may read it after the exchange has ended, so what was collected is copied.
 func (s *stream) addBody(x *exchange, out *http.Request) {
-	if out.ContentLength = x.attempt.r.ContentLength; x.sendsTrailers() {
+	out.ContentLength = x.attempt.r.ContentLength
+	if x.sendsTrailers() {
 		s.trailer = http.Header{}
 		for _, name := range x.trailerNames() {
 			s.trailer[name] = nil
@@ -124,14 +127,16 @@ func (s *stream) addBody(x *exchange, out *http.Request) {
 		out.Trailer = s.trailer
 	}
 	var arrived io.ReaderAt = bytes.NewReader(bytes.Clone(x.in.collected))
-	size, whole := x.in.size, x.in.ended
+	size := x.in.size
+	whole := x.in.ended
 	if x.in.spooled != nil {
 		arrived = x.in.spooled
 	}
 	body := func() (io.ReadCloser, error) {
 		return streamUpload{s, io.NewSectionReader(arrived, 0, size), whole}, nil
 	}
-	if out.Body, _ = body(); whole {
+	out.Body, _ = body()
+	if whole {
 		out.GetBody = body // lets the Transport repeat a stream that the server has refused unread
 		if x.in.buffered() && size > 0 {
 			out.ContentLength = size

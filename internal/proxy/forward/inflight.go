@@ -26,7 +26,8 @@ func (f *inFlight) enter(client netip.Addr, limit int) (counted netip.Prefix) {
 func (f *inFlight) leave(counted netip.Prefix) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.counts[counted]--; f.counts[counted] == 0 {
+	f.counts[counted]--
+	if f.counts[counted] == 0 {
 		delete(f.counts, counted)
 	}
 }

@@ -23,7 +23,8 @@ type interimRelay struct {
 func (r *interimRelay) pass(status int, header textproto.MIMEHeader) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.count++; r.count >= maxInterim {
+	r.count++
+	if r.count >= maxInterim {
 		return errInterim
 	}
 	if r.x != nil && r.x.direct() {

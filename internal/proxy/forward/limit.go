@@ -50,13 +50,15 @@ func (l *limiter) take(name string, limit model.Limit, client netip.Addr) time.D
 	}
 	key := maphash.Comparable(l.seed, id)
 	number := key % limiterSets
-	set, lock := &l.sets()[number], &l.locks[number%uint64(len(l.locks))]
+	set := &l.sets()[number]
+	lock := &l.locks[number%uint64(len(l.locks))]
 	interval := limit.Per / time.Duration(max(limit.Requests, 1))
 	burst := float64(cmp.Or(limit.Burst, limit.Requests))
 
 	lock.Lock()
 	defer lock.Unlock()
-	now, entry := time.Since(l.epoch), &set[0]
+	now := time.Since(l.epoch)
+	entry := &set[0]
 	for i := range set {
 		if set[i].key == key {
 			entry = &set[i]

@@ -31,7 +31,8 @@ func (x *exchange) publicLocation(location string) string {
 	if p == nil || p.OneWay {
 		return location
 	}
-	origin, path := "", location
+	origin := ""
+	path := location
 	if scheme, rest, ok := strings.Cut(location, "://"); ok && (scheme == "http" || scheme == "https") {
 		host, _, _ := strings.Cut(rest, "/")
 		path = rest[len(host):]
@@ -46,7 +47,8 @@ func (x *exchange) publicLocation(location string) string {
 	} else if strings.HasPrefix(location, "//") {
 		return location
 	}
-	from, to := escapePath(p.From), p.To
+	from := escapePath(p.From)
+	to := p.To
 	rest, ok := strings.CutPrefix(path, to)
 	if !ok || !strings.HasPrefix(path, "/") {
 		return location
@@ -55,7 +57,8 @@ func (x *exchange) publicLocation(location string) string {
 		return origin + path
 	}
 	if strings.HasSuffix(to, "/") && !strings.HasSuffix(from, "/") || to == "" && strings.HasSuffix(from, "/") {
-		from, rest = strings.TrimSuffix(from, "/")+"/", strings.TrimPrefix(rest, "/")
+		from = strings.TrimSuffix(from, "/") + "/"
+		rest = strings.TrimPrefix(rest, "/")
 	}
 	return origin + oneLeadingSlash(from+rest)
 }

@@ -63,7 +63,8 @@ func TestSlowClientsStayUnderACap(t *testing.T) {
 	}
 	after := memory()
 	each := int64(after.HeapInuse+after.StackInuse-before.HeapInuse-before.StackInuse) / clients
-	if t.Logf("%d bytes for each client", each); each > bytesEach {
+	t.Logf("%d bytes for each client", each)
+	if each > bytesEach {
 		t.Errorf("want at most %d", bytesEach)
 	}
 }

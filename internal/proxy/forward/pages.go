@@ -110,17 +110,20 @@ func parseResponse(text string) (p page, err error) {
 		return p, fmt.Errorf("line 1: %.40q: expected a status line, such as HTTP/1.1 503 Service Unavailable", line)
 	}
 	for n := 2; ; n++ {
-		if line, text, _ = strings.Cut(text, "\n"); strings.TrimSpace(line) == "" {
+		line, text, _ = strings.Cut(text, "\n")
+		if strings.TrimSpace(line) == "" {
 			break
 		}
 		name, value, ok := strings.Cut(line, ":")
-		if value = strings.TrimSpace(value); !ok || !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
+		value = strings.TrimSpace(value)
+		if !ok || !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
 			return p, fmt.Errorf("line %d: %.40q: expected a header, or an empty line before the body", n, line)
 		}
 		p.header.Add(http.CanonicalHeaderKey(name), value)
 	}
 	dropHopByHop(&p.header)
-	p.body, p.contentType = text, cmp.Or(p.header.Get("Content-Type"), "text/html")
+	p.body = text
+	p.contentType = cmp.Or(p.header.Get("Content-Type"), "text/html")
 	return p, nil
 }
 

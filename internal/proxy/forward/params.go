@@ -32,7 +32,9 @@ var usualParams = sync.OnceValue(func() (params []param) {
 
 // params returns what a FastCGI server learns of a request whose body has size bytes (RFC 3875, Section 4.1).
 func (x *exchange) params(size int64) message.Header {
-	q, text, p := &x.request, x.Request.Text, &x.scriptParams
+	q := &x.request
+	text := x.Request.Text
+	p := &x.scriptParams
 	p.Reset()
 	for i := range x.fields {
 		addHeaderParam(p, text, &x.fields[i])
@@ -62,7 +64,9 @@ func (x *exchange) params(size int64) message.Header {
 		p.Add("PATH_INFO", q.Script.PathInfo)
 	}
 	for i, template := range x.actions.Params {
-		if own, value := &x.actions.FastCGI.Params[i], template.Expand(q); own.NotEmpty && value == "" {
+		own := &x.actions.FastCGI.Params[i]
+		value := template.Expand(q)
+		if own.NotEmpty && value == "" {
 			p.Del(own.Name)
 		} else {
 			p.Set(own.Name, value)

@@ -12,12 +12,15 @@ import (
 // watchHang counts the attempt as failed if its response is late. Its timeout would do that too, but few clients wait so long.
 func (x *exchange) watchHang() {
 	a := &x.attempt
-	a.judged, a.hang = false, nil
+	a.judged = false
+	a.hang = nil
 	if a.pool.Passive == nil || a.pool.Passive.Hang == 0 {
 		return
 	}
 	if ended, _ := x.in.state(); ended { // else the server may be waiting for the client
-		server, began, after := a.server, time.Now(), a.pool.Passive.Hang
+		server := a.server
+		began := time.Now()
+		after := a.pool.Passive.Hang
 		a.hang = time.AfterFunc(after, func() { server.Fail(began, "hung for "+after.String()) })
 	}
 }
@@ -31,7 +34,8 @@ func (a *attempt) firstJudge() bool {
 
 // judgeResponse tells the pool of a response that has begun. How it ends may be up to the client, and does not count.
 func (x *exchange) judgeResponse(status int) {
-	a, began := &x.attempt, x.Start.Add(x.Connect)
+	a := &x.attempt
+	began := x.Start.Add(x.Connect)
 	switch {
 	case !a.firstJudge():
 	case a.pool.Passive != nil && slices.Contains(a.pool.Passive.Statuses, status):
@@ -53,7 +57,8 @@ func (x *exchange) judgeFailure(err error) {
 		return
 	}
 	ended, _ := x.in.state()
-	failure, fault := a.failure(err), ""
+	failure := a.failure(err)
+	fault := ""
 	switch {
 	case !ended: // the server may have given up on a slow upload
 	case a.outcome == upstream.Lost && !a.received:

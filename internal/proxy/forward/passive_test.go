@@ -15,7 +15,8 @@ import (
 // addFaulty adds a server that reads a request's header, and then sends the text. For "silence" it waits an hour.
 func (r *rig) addFaulty(text string) {
 	r.addRawServer(func(w *wire) {
-		if w.head(); text == "silence" {
+		w.head()
+		if text == "silence" {
 			time.Sleep(time.Hour)
 			return
 		}
@@ -80,7 +81,8 @@ func TestClientsFaultNeverCounts(t *testing.T) {
 
 func TestPassiveHealth(t *testing.T) {
 	inMemory(t, "a closing idle connection does not count", func(r *rig) {
-		r.pool.Scheduler, r.pool.Passive = model.First, &model.Passive{Failures: 1, Time: time.Second}
+		r.pool.Scheduler = model.First
+		r.pool.Passive = &model.Passive{Failures: 1, Time: time.Second}
 		r.addRawServer(func(w *wire) {
 			w.head()
 			w.send("HTTP/1.1 204 OK||")
@@ -93,7 +95,8 @@ func TestPassiveHealth(t *testing.T) {
 		r.check("reason", r.whyOut(), "")
 	})
 	inMemory(t, "a late answer counts once, and against the server", func(r *rig) {
-		r.pool.Scheduler, r.pool.Passive = model.First, &model.Passive{Failures: 2, Time: time.Minute, Hang: time.Second}
+		r.pool.Scheduler = model.First
+		r.pool.Passive = &model.Passive{Failures: 2, Time: time.Minute, Hang: time.Second}
 		r.addServer(func(http.ResponseWriter, *http.Request) { time.Sleep(2 * time.Second) })
 		r.addServer(saying("second"))
 		r.check("bodies", []string{r.get("/").body, r.get("/").body, r.get("/").body}, []string{"", "", "second"})
@@ -154,7 +157,8 @@ func TestRetryWhen(t *testing.T) {
 func TestRetryMethods(t *testing.T) {
 	for methods, want := range map[model.Methods]string{"": "GET", model.Idempotent: "GET PUT DELETE", model.AllMethods: "GET PUT DELETE POST PATCH LOCK"} {
 		inMemory(t, string(methods), func(r *rig) {
-			r.pool.Scheduler, r.pool.RetryMethods = model.First, methods
+			r.pool.Scheduler = model.First
+			r.pool.RetryMethods = methods
 			r.pool.Passive = &model.Passive{Failures: 100}
 			r.addFaulty("")
 			r.addMirror()

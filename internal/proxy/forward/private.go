@@ -20,7 +20,8 @@ var lastOwner atomic.Uint64
 // notice makes the client's connection private if a request needs that.
 func (p *private) notice(h message.Header) {
 	for value := range h.Values("Authorization") {
-		if scheme, _, _ := strings.Cut(value, " "); strings.EqualFold(scheme, "NTLM") || strings.EqualFold(scheme, "Negotiate") {
+		scheme, _, _ := strings.Cut(value, " ")
+		if strings.EqualFold(scheme, "NTLM") || strings.EqualFold(scheme, "Negotiate") {
 			p.owner.CompareAndSwap(0, lastOwner.Add(1))
 		}
 	}

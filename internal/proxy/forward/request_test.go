@@ -259,7 +259,8 @@ func TestUploads(t *testing.T) {
 	})
 	inMemory(t, "a refused client cannot stay by withholding its body", func(r *rig) {
 		r.site.Guards.Deny = networks("0.0.0.0/0")
-		w, start := r.connect(), time.Now()
+		w := r.connect()
+		start := time.Now()
 		w.send("POST / HTTP/1.1|Host: a|Content-Length: 9||")
 		r.check("status", w.reply("POST").status, 403)
 		r.check("answered after", time.Since(start), time.Duration(0))

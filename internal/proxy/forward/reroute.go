@@ -35,13 +35,17 @@ type detour struct {
 
 // reroute has the rules looked up again, once the current action has returned. An empty uri keeps the path and query.
 func (x *exchange) reroute(uri, label string) {
-	x.detour.pending, x.detour.uri, x.detour.label = true, uri, label
+	x.detour.pending = true
+	x.detour.uri = uri
+	x.detour.label = label
 }
 
 // divert reports whether a response that is about to begin gives way to a detour. Otherwise it may change x.Status.
 func (x *exchange) divert(status int) bool {
-	d, h := &x.detour, x.out.Header()
-	x.request.ResponseHeader, x.request.Server = h, x.ServerName
+	d := &x.detour
+	h := x.out.Header()
+	x.request.ResponseHeader = h
+	x.request.Server = x.ServerName
 	if x.actions == nil {
 		return false
 	}
@@ -92,10 +96,12 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 	if i < 0 || onlyBody(&x.actions.ErrorPages[i]) {
 		return false
 	}
-	p, to := &x.actions.ErrorPages[i], &x.actions.ErrorTargets[i]
+	p := &x.actions.ErrorPages[i]
+	to := &x.actions.ErrorTargets[i]
 	switch {
 	case p.Redirect != "":
-		d.location, status = safeLocation(p.Redirect, to.URI.Expand(&x.request)), http.StatusFound
+		d.location = safeLocation(p.Redirect, to.URI.Expand(&x.request))
+		status = http.StatusFound
 	case p.Reroute == nil:
 		d.page = new(x.config.pages[pageKey(p)])
 		status = cmp.Or(d.page.status, status)
@@ -105,8 +111,12 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 		x.reroute(to.URI.Expand(&x.request), to.Label)
 		d.asGET = p.Reroute.URI != ""
 	}
-	d.pending, d.paged, d.status, d.kept = true, true, max(cmp.Or(p.Status, status), 0), nil
-	if d.keep(h, "Www-Authenticate"); d.status == x.Status {
+	d.pending = true
+	d.paged = true
+	d.status = max(cmp.Or(p.Status, status), 0)
+	d.kept = nil
+	d.keep(h, "Www-Authenticate")
+	if d.status == x.Status {
 		d.keep(h, "Retry-After", "Allow")
 	}
 	return true
@@ -128,17 +138,26 @@ func (x *exchange) canResend() bool {
 func (x *exchange) follow() {
 	for d := &x.detour; d.pending; {
 		next := *d
-		d.pending, d.asGET, d.page, d.location, d.failing = false, false, nil, "", false
+		d.pending = false
+		d.asGET = false
+		d.page = nil
+		d.location = ""
+		d.failing = false
 		x.out.Header().Reset()
-		x.Status, x.out.own, x.out.replaced, x.out.diverted = 0, false, false, false
-		switch d.count++; {
+		x.Status = 0
+		x.out.own = false
+		x.out.replaced = false
+		x.out.diverted = false
+		d.count++
+		switch {
 		case next.page != nil:
 			x.out.own = true
 			sendPage(&x.out, d.status, *next.page)
 		case next.location != "":
 			x.redirect(next.location, d.status)
 		case d.count > model.MaxReroutes:
-			x.Err, d.final = errLoop, true
+			x.Err = errLoop
+			d.final = true
 			x.refuse(http.StatusInternalServerError)
 		case !x.request.Reroute(next.uri, next.label):
 			x.refuse(http.StatusBadRequest)
@@ -162,7 +181,10 @@ func (x *exchange) becomeGET() {
 		x.in.drop()
 	}
 	r := new(*x.Request)
-	r.Context, r.Header, r.ContentLength, r.Body = ctx, slices.Clone(r.Header), 0, nil
+	r.Context = ctx
+	r.Header = slices.Clone(r.Header)
+	r.ContentLength = 0
+	r.Body = nil
 	if r.Method != http.MethodHead {
 		r.Method = http.MethodGet
 	}
@@ -170,5 +192,7 @@ func (x *exchange) becomeGET() {
 		return name == "Content-Length" || name == "Content-Type" || name == "Upgrade" || x.detour.paged && (name == "Range" || strings.HasPrefix(name, "If-"))
 	})
 	x.detour.original = cmp.Or(x.detour.original, x.Request)
-	x.Request, x.request.Method, x.request.Header = r, r.Method, r.Header
+	x.Request = r
+	x.request.Method = r.Method
+	x.request.Header = r.Header
 }

@@ -154,7 +154,8 @@ func TestStreams(t *testing.T) {
 	// arrivals returns the seconds at which the header, each byte and the error came.
 	arrivals := func(start time.Time, body io.Reader) (seconds []int) {
 		for err := error(nil); ; _, err = io.ReadFull(body, make([]byte, 1)) {
-			if seconds = append(seconds, int(time.Since(start).Seconds())); err != nil {
+			seconds = append(seconds, int(time.Since(start).Seconds()))
+			if err != nil {
 				return seconds
 			}
 		}
@@ -163,7 +164,8 @@ func TestStreams(t *testing.T) {
 	bothProtocols(t, "events with gzip", func(r *rig) {
 		r.site.Default.Compress = new(true)
 		r.addServer(events)
-		w, start := r.connect(), time.Now()
+		w := r.connect()
+		start := time.Now()
 		w.send("GET / HTTP/1.1|Host: a|Accept-Encoding: gzip||")
 		response, err := http.ReadResponse(w.in, nil)
 		r.must(err)
@@ -177,7 +179,8 @@ func TestStreams(t *testing.T) {
 			w.Header().Set("Content-Length", "1000")
 			events(w, q)
 		})
-		w, start := r.connect(), time.Now()
+		w := r.connect()
+		start := time.Now()
 		w.send("GET / HTTP/1.1|Host: a|Accept-Encoding: gzip||")
 		response, err := http.ReadResponse(w.in, nil)
 		r.must(err)

@@ -51,7 +51,8 @@ func (p *pool) retriesAfter(f model.Failure) bool {
 
 // repeatable reports whether the request may be sent again although a server may have got it.
 func (x *exchange) repeatable() bool {
-	switch methods := x.attempt.pool.RetryMethods; x.attempt.r.Method {
+	methods := x.attempt.pool.RetryMethods
+	switch x.attempt.r.Method {
 	case http.MethodGet, http.MethodHead:
 		return !x.in.streamed
 	case http.MethodPost, http.MethodPatch, "LOCK":

@@ -93,7 +93,8 @@ func TestServerDies(t *testing.T) {
 func TestConnectionAuthentication(t *testing.T) {
 	for _, scheme := range []string{"NTLM", "negotiate"} {
 		inMemory(t, scheme, func(r *rig) {
-			r.config.CacheSize, r.site.Default.Cache = 1<<20, &model.Cache{TTL: time.Hour}
+			r.config.CacheSize = 1 << 20
+			r.site.Default.Cache = &model.Cache{TTL: time.Hour}
 			for range 2 {
 				r.addRawServer(func(w *wire) {
 					user := "nobody"

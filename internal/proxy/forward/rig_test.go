@@ -50,7 +50,8 @@ func newRig(t testing.TB, sockets bool) *rig {
 	r.config.Sites = []model.Site{{Hosts: []string{"*"}, Listen: []model.Listener{{Address: ":80"}}, Default: model.Actions{Pool: "web"}}}
 	r.config.Pools = []model.Pool{{Name: "web", Scheduler: model.RoundRobin, Quorum: 1, Retries: 1}}
 	r.config.Buffers = model.Buffers{Disk: 8 << 20, Folder: os.TempDir()} // an endless server would fill the default
-	r.site, r.pool = &r.config.Sites[0], &r.config.Pools[0]
+	r.site = &r.config.Sites[0]
+	r.pool = &r.config.Pools[0]
 	return r
 }
 
@@ -155,7 +156,8 @@ func (r *rig) load() {
 				return conn, err
 			}
 		}
-		r.handler, r.front = New(options), r.listen()
+		r.handler = New(options)
+		r.front = r.listen()
 		engine.Serve(r, r.front, r.handler, r.site.Listen[0].Address)
 		r.Cleanup(r.handler.Close)
 	}
@@ -167,8 +169,10 @@ func (r *rig) load() {
 
 // lasting returns a copy of a record that outlives its request.
 func lasting(record *Record) Record {
-	r, q := *record, record.Request
-	r.Path, r.Request = strings.Clone(r.Path), &message.Request{Method: strings.Clone(q.Method), Target: strings.Clone(q.Target)}
+	r := *record
+	q := record.Request
+	r.Path = strings.Clone(r.Path)
+	r.Request = &message.Request{Method: strings.Clone(q.Method), Target: strings.Clone(q.Target)}
 	return r
 }
 

@@ -18,7 +18,8 @@ func (x *exchange) lookup() route.Match {
 		if x.auth.sub {
 			match.Actions = forSubrequest(*match.Actions)
 		}
-		x.actions, x.Rule = match.Actions, match.Actions.Rule
+		x.actions = match.Actions
+		x.Rule = match.Actions.Rule
 		x.timeout = cmp.Or(x.actions.Timeout, defaultTimeout)
 	}
 	x.in.limit = match.MaxBody
@@ -69,7 +70,8 @@ func (x *exchange) guard(match *route.Match) bool {
 func (x *exchange) passGuards(steps []route.GuardStep) bool {
 	var match route.Match
 	for _, step := range steps {
-		match.Forbidden, match.Limits = match.Forbidden || step.Refuses, append(match.Limits, step.Limits...)
+		match.Forbidden = match.Forbidden || step.Refuses
+		match.Limits = append(match.Limits, step.Limits...)
 		if g := step.Guards; g.BasicAuth != nil || g.AuthRequest != nil {
 			match.Auth = append(match.Auth, g)
 		}

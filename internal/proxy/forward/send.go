@@ -15,7 +15,8 @@ import (
 
 // appendHead writes the request anew, with one length, whatever the client's framing was.
 func (x *exchange) appendHead(b []byte, chunked bool) []byte {
-	r, host := x.attempt.r, x.host
+	r := x.attempt.r
+	host := x.host
 	if host == "" {
 		host = x.serverHost()
 	}
@@ -143,11 +144,13 @@ func (x *exchange) upload(conn *http1.Conn, chunked bool) (stop func()) {
 				return
 			}
 			n, err := rest.Read(buffer[:])
-			if last = err == io.EOF; err != nil && !last {
+			last = err == io.EOF
+			if err != nil && !last {
 				conn.Abort() // the server must not take the body for complete
 				return
 			}
-			if part = buffer[:n]; chunked {
+			part = buffer[:n]
+			if chunked {
 				x.wire = x.appendBody(x.wire[:0], part, true, last)
 				part = x.wire
 			}

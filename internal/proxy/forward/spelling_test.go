@@ -13,7 +13,8 @@ import (
 func namesIn(head string) string {
 	var names []string
 	for _, line := range strings.Split(head, "|")[1:] {
-		if name, _, ok := strings.Cut(line, ":"); ok && name != "Host" && !strings.HasPrefix(name, "X-Forwarded-") {
+		name, _, ok := strings.Cut(line, ":")
+		if ok && name != "Host" && !strings.HasPrefix(name, "X-Forwarded-") {
 			names = append(names, name)
 		}
 	}

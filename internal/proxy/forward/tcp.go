@@ -33,21 +33,27 @@ func (h *Handler) ServeTCP(c TCPClient) {
 	defer c.Conn.Close()
 	x := exchanges.Get().(*exchange)
 	defer x.end()
-	x.handler, x.config, x.Start = h, h.config.Load(), time.Now()
+	x.handler = h
+	x.config = h.config.Load()
+	x.Start = time.Now()
 	x.peer = newPeer(c.Conn)
 	x.Client = x.peer.remote
 	x.Request = &message.Request{Method: "TCP", Target: cmp.Or(c.Name, "-"), Proto: "TCP", Host: c.Name, Context: h.closing}
 	x.request = route.Request{TCP: true, Listener: c.Listener, Host: c.Name, SNI: c.Name, Path: "/", Client: x.Client, Local: x.peer.local}
-	if x.Status = x.guardTCP(); x.Status != http.StatusOK {
+	x.Status = x.guardTCP()
+	if x.Status != http.StatusOK {
 		return
 	}
-	if x.Err = x.endTLS(c); x.Err != nil {
+	x.Err = x.endTLS(c)
+	if x.Err != nil {
 		x.Status = http.StatusBadRequest
 		return
 	}
 	server, err := x.connectTCP()
 	if err != nil {
-		if x.Status, x.Err = http.StatusBadGateway, err; x.attempt.server == nil {
+		x.Status = http.StatusBadGateway
+		x.Err = err
+		if x.attempt.server == nil {
 			x.Status = http.StatusServiceUnavailable
 		}
 		return
@@ -67,7 +73,9 @@ func (x *exchange) guardTCP() (status int) {
 	if match.Site == nil {
 		return http.StatusNotFound
 	}
-	x.Site, x.actions, x.Rule = match.Site.Site, match.Actions, match.Actions.Rule
+	x.Site = match.Site.Site
+	x.actions = match.Actions
+	x.Rule = match.Actions.Rule
 	x.timeout = cmp.Or(x.actions.Timeout, defaultTimeout)
 	switch {
 	case match.Forbidden:
@@ -105,18 +113,21 @@ func (x *exchange) connectTCP() (conn net.Conn, err error) {
 	}
 	a.pick.Key = x.Client.Addr().String()
 	for a.next, err = a.servers.Pick(x.handler.closing, a.pick); a.next != nil; x.Retries++ {
-		a.server, a.next = a.next, nil
+		a.server = a.next
+		a.next = nil
 		x.ServerName = a.server.Address()
 		key := x.key()
 		if key.TLS != nil {
 			key.TLS = key.TLS.Clone()
 			key.TLS.NextProtos = nil // only the client knows what it speaks
 		}
-		if conn, err = x.handler.connect(a.pool, key); err == nil {
+		conn, err = x.handler.connect(a.pool, key)
+		if err == nil {
 			break
 		}
 		a.server.Release(upstream.Refused)
-		if x.moveOn(); a.next == nil {
+		x.moveOn()
+		if a.next == nil {
 			break
 		}
 	}

@@ -51,7 +51,8 @@ func (x *exchange) tunnel(conn *http1.Conn) error {
 		return err
 	}
 	defer client.Close()
-	x.Status, x.out.hijacked = http.StatusSwitchingProtocols, true
+	x.Status = http.StatusSwitchingProtocols
+	x.out.hijacked = true
 	server, fromServer := conn.Hijack()
 
 	dropHopByHop(h)
@@ -65,7 +66,8 @@ func (x *exchange) tunnel(conn *http1.Conn) error {
 	head = append(append(head, "\r\n"...), fromServer...)
 
 	in, out := x.carry(client, server, head, fromClient, func() { conn.Abort(); client.Close() })
-	x.BytesIn, x.BytesOut = int64(len(fromClient))+in, int64(len(fromServer))+out
+	x.BytesIn = int64(len(fromClient)) + in
+	x.BytesOut = int64(len(fromServer)) + out
 	return nil
 }
 
@@ -123,7 +125,8 @@ func (t *tunnel) copy(to, from side, first []byte) (total int64) {
 }
 
 func (t *tunnel) move(to, from side, buffer []byte) (int, error) {
-	timeout, moves := t.timeout, t.moves.Load()
+	timeout := t.timeout
+	moves := t.moves.Load()
 	if t.halfClosed.Load() {
 		timeout = from.readTimeout
 	}

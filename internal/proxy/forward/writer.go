@@ -38,19 +38,22 @@ func (w *responseWriter) SetTrailer(h message.Header) {
 }
 
 func (w *responseWriter) WriteHeader(status int) {
-	x, h := w.x, w.Header()
+	x := w.x
+	h := w.Header()
 	if x.Status != 0 || status < 200 {
 		return
 	}
 	x.Status = status
-	if w.diverted = x.divert(status); w.diverted {
+	w.diverted = x.divert(status)
+	if w.diverted {
 		w.replaced = true
 		return
 	}
 	status = x.Status // an error page may have another
 	var replacement page
 	if !w.own {
-		if replacement, w.replaced = x.errorPage(status, true); w.replaced {
+		replacement, w.replaced = x.errorPage(status, true)
+		if w.replaced {
 			for _, name := range []string{"Content-Encoding", "Content-Range", "Content-Disposition", "Etag", "Last-Modified", "Trailer"} {
 				h.Del(name)
 			}
@@ -112,7 +115,8 @@ func (w toClient) Write(p []byte) (written int, err error) {
 	for len(p) > 0 && w.err == nil {
 		var n int
 		n, w.err = w.client.Write(p[:min(len(p), mostPerWrite)])
-		written, p = written+n, p[n:]
+		written = written + n
+		p = p[n:]
 	}
 	w.x.BytesOut += int64(written)
 	return written, w.err
@@ -120,7 +124,8 @@ func (w toClient) Write(p []byte) (written int, err error) {
 
 // Flush sends all that was written.
 func (w *responseWriter) Flush() error {
-	if w.WriteHeader(http.StatusOK); w.diverted {
+	w.WriteHeader(http.StatusOK)
+	if w.diverted {
 		return nil
 	}
 	if w.gzip != nil {

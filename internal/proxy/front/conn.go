@@ -66,7 +66,8 @@ func (c *conn) handshake(config *tls.Config) bool {
 	secure := tls.Server(c.socket, config)
 	_ = secure.SetDeadline(time.Now().Add(c.server.settings.HeaderTimeout)) // fails only where the handshake does
 	err := secure.Handshake()
-	if record, ok := errors.AsType[tls.RecordHeaderError](err); ok && record.Conn != nil && 'A' <= record.RecordHeader[0] && record.RecordHeader[0] <= 'Z' {
+	record, ok := errors.AsType[tls.RecordHeaderError](err)
+	if ok && record.Conn != nil && 'A' <= record.RecordHeader[0] && record.RecordHeader[0] <= 'Z' {
 		_, _ = io.WriteString(c.socket, "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n")
 		linger(c.socket)
 	}
@@ -74,7 +75,8 @@ func (c *conn) handshake(config *tls.Config) bool {
 		c.server.settings.Log.Debug("TLS handshake failed", "client", c.RemoteAddr(), "error", err)
 		return false
 	}
-	c.Conn, c.tls = secure, new(secure.ConnectionState())
+	c.Conn = secure
+	c.tls = new(secure.ConnectionState())
 	c.allowKeyUpdate()
 	return true
 }
@@ -100,7 +102,8 @@ type source struct{ *conn }
 
 func (s source) Read(p []byte) (int, error) {
 	if s.hasFirst {
-		p[0], s.hasFirst = s.first[0], false
+		p[0] = s.first[0]
+		s.hasFirst = false
 		return 1, nil
 	}
 	if s.headTimeout > 0 {

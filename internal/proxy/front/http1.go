@@ -43,7 +43,10 @@ func (x *request1) serve(err error) {
 		complete = c.server.call(c.handler, x, &x.request)
 		x.unwatch()
 	} else if status := refusalOf(err); status != 0 {
-		x.request.Version, x.last, x.lingers, complete = message.HTTP11, true, true, true
+		x.request.Version = message.HTTP11
+		x.last = true
+		x.lingers = true
+		complete = true
 		x.refuse(status, err)
 	}
 	if !x.hijacked && (!complete || x.finish() != nil || x.Flush() != nil) {
@@ -54,7 +57,13 @@ func (x *request1) serve(err error) {
 
 func (x *request1) reset() {
 	x.exchange.reset()
-	x.last, x.lingers, x.chunked, x.hijacked, x.ended, x.mayContinue, x.wanted = false, false, false, false, false, false, false
+	x.last = false
+	x.lingers = false
+	x.chunked = false
+	x.hijacked = false
+	x.ended = false
+	x.mayContinue = false
+	x.wanted = false
 }
 
 func (x *request1) CloseAfter() { x.last = true }
@@ -106,7 +115,8 @@ func (x *request1) startWatching() {
 	go func() {
 		defer close(done)
 		in := x.conn.in
-		if _, err := in.Peek(in.Buffered() + 1); err != nil && !isTimeout(err) && !errors.Is(err, bufio.ErrBufferFull) {
+		_, err := in.Peek(in.Buffered() + 1)
+		if err != nil && !isTimeout(err) && !errors.Is(err, bufio.ErrBufferFull) {
 			x.lifetime.leave()
 		}
 	}()
@@ -115,7 +125,8 @@ func (x *request1) startWatching() {
 func (x *request1) unwatch() {
 	x.mu.Lock()
 	done := x.watching
-	x.watching, x.wanted = nil, false
+	x.watching = nil
+	x.wanted = false
 	x.mu.Unlock()
 	if done != nil {
 		_ = x.conn.SetReadDeadline(time.Unix(1, 0))

@@ -18,7 +18,8 @@ func (c *conn) serveHTTP1() {
 	x.conn = c
 	next := x.serveAll()
 	x.reset()
-	x.conn, x.body = nil, message.Body{}
+	x.conn = nil
+	x.body = message.Body{}
 	c.server.spareRequests.Put(x)
 	next(c)
 }
@@ -37,7 +38,8 @@ func (x *request1) serveAll() (next func(*conn)) {
 		if errors.Is(err, errHTTP2) {
 			return func(c *conn) { c.startHTTP2(preface[len(prefaceLine)+2:]) }
 		}
-		switch x.serve(err); {
+		x.serve(err)
+		switch {
 		case x.hijacked:
 			return (*conn).dropBuffer
 		case x.last:
@@ -46,7 +48,10 @@ func (x *request1) serveAll() (next func(*conn)) {
 			}
 			return (*conn).close
 		}
-		if c.since, c.served, c.lineEnds = time.Now(), true, 0; x.request.Method == http.MethodPost {
+		c.since = time.Now()
+		c.served = true
+		c.lineEnds = 0
+		if x.request.Method == http.MethodPost {
 			c.lineEnds = 4 // old clients end its body with a line end too many: RFC 9112, Section 2.2
 		}
 	}
@@ -66,7 +71,8 @@ func (c *conn) awaitRequest(busy bool) (next func(*conn)) {
 		_, _ = c.in.Discard(1)
 	}
 	c.idle.Store(false)
-	if c.headTimeout = c.server.settings.HeaderTimeout; !c.served {
+	c.headTimeout = c.server.settings.HeaderTimeout
+	if !c.served {
 		c.headTimeout = max(c.headTimeout-time.Since(c.since), 1)
 	}
 	return nil
@@ -77,7 +83,8 @@ func (c *conn) awaitByte(busy bool) (next func(*conn)) {
 	if !c.served {
 		timeout = c.server.settings.HeaderTimeout
 	}
-	if c.idle.Store(true); busy && c.awaitUntil(c.since.Add(min(awake, timeout))) {
+	c.idle.Store(true)
+	if busy && c.awaitUntil(c.since.Add(min(awake, timeout))) {
 		if _, err := c.in.Peek(1); err == nil {
 			return nil
 		} else if !isTimeout(err) {

@@ -42,7 +42,8 @@ func bad(what, text string) error {
 
 // readHead reads a request up to its body.
 func (x *request1) readHead() error {
-	c, r := x.conn, &x.request
+	c := x.conn
+	r := &x.request
 	head := message.Head{In: c.in, Text: &x.text, Bytes: c.server.settings.MaxHeader + headerSlack, Lines: maxFields}
 	line, err := head.Line()
 	if err != nil {
@@ -57,7 +58,8 @@ func (x *request1) readHead() error {
 	if err := head.Fields(&r.Header); err != nil {
 		return err
 	}
-	host, hosts := r.Header.Get("Host"), r.Header.Count("Host")
+	host := r.Header.Get("Host")
+	hosts := r.Header.Count("Host")
 	if hosts > 1 || hosts == 0 && r.Version == message.HTTP11 && r.Method != http.MethodConnect || !httpguts.ValidHostHeader(host) {
 		return message.SyntaxError("expected one Host header with a host's name")
 	}
@@ -98,7 +100,10 @@ func parseRequestLine(r *message.Request, line string) (err error) {
 	case major != 1:
 		return errVersion
 	}
-	r.Method, r.Target, r.Proto, r.Version = method, target, proto, message.HTTP10+message.Version(min(minor, 1))
+	r.Method = method
+	r.Target = target
+	r.Proto = proto
+	r.Version = message.HTTP10 + message.Version(min(minor, 1))
 	r.Host, err = hostOf(method, target)
 	return err
 }
@@ -128,7 +133,8 @@ func isPath(target string) bool {
 	path, _, _ := strings.Cut(target, "?")
 	for {
 		var escaped bool
-		if _, path, escaped = strings.Cut(path, "%"); !escaped {
+		_, path, escaped = strings.Cut(path, "%")
+		if !escaped {
 			return true
 		} else if len(path) < 2 || strings.IndexByte(hex, path[0]) < 0 || strings.IndexByte(hex, path[1]) < 0 {
 			return false
@@ -142,7 +148,8 @@ func (x *request1) readFraming() error {
 	r := &x.request
 	if r.Version == message.HTTP10 && r.Header.Has("Transfer-Encoding") {
 		r.Header.Del("Transfer-Encoding")
-		x.last, x.lingers = true, true
+		x.last = true
+		x.lingers = true
 	}
 	chunked, err := r.Header.Chunked()
 	if err != nil {
@@ -162,9 +169,12 @@ func (x *request1) readFraming() error {
 		}
 		r.Header.Del("Content-Length")
 		x.last = x.last || length >= 0
-		r.ContentLength, x.body.Left, x.body.Chunked = -1, 0, true
+		r.ContentLength = -1
+		x.body.Left = 0
+		x.body.Chunked = true
 	}
-	if x.ended = r.ContentLength == 0; !x.ended {
+	x.ended = r.ContentLength == 0
+	if !x.ended {
 		r.Body = x
 	}
 	return nil

@@ -54,7 +54,8 @@ func (x *request1) Flush() error {
 
 // ReadFrom lets the kernel copy to a plain connection, from a socket or a file.
 func (x *request1) ReadFrom(r io.Reader) (int64, error) {
-	if x.WriteHeader(http.StatusOK); x.length < 0 || !x.hasBody() {
+	x.WriteHeader(http.StatusOK)
+	if x.length < 0 || !x.hasBody() {
 		return io.Copy(&x.exchange, r)
 	}
 	if socket, ok := x.conn.Conn.(interface{ More(bool) }); ok { // the header shares a packet with what follows
@@ -86,7 +87,8 @@ func (x *request1) sendInterim(status int) {
 
 func (x *request1) sendHeader(bool) error {
 	x.mu.Lock()
-	x.mayContinue, x.lingers = false, x.lingers || !x.ended
+	x.mayContinue = false
+	x.lingers = x.lingers || !x.ended
 	x.mu.Unlock()
 	old, unsized := x.request.Version == message.HTTP10, x.length < 0 && x.hasBody()
 	x.chunked = unsized && !old
@@ -107,7 +109,8 @@ func (x *request1) sendHeader(bool) error {
 }
 
 func (x *request1) appendHead(b []byte, status int) []byte {
-	if b = append(b, "HTTP/1.1 "...); x.request.Version == message.HTTP10 {
+	b = append(b, "HTTP/1.1 "...)
+	if x.request.Version == message.HTTP10 {
 		b[len(b)-2] = '0'
 	}
 	b = append(append(append(strconv.AppendInt(b, int64(status), 10), ' '), http.StatusText(status)...), "\r\n"...)

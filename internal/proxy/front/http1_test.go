@@ -16,7 +16,9 @@ func TestHTTP1(t *testing.T) {
 	get := func(target string) string { return "GET " + target + " HTTP/1.1\r\nHost: x\r\n\r\n" }
 	// A step is bytes to send, the second to wait for, or an action.
 	type steps []any
-	leave, shutdown, closeAll := func(r *rig) { r.Close() }, func(r *rig) { r.server.Shutdown() }, func(r *rig) { r.server.Close() }
+	leave := func(r *rig) { r.Close() }
+	shutdown := func(r *rig) { r.server.Shutdown() }
+	closeAll := func(r *rig) { r.server.Close() }
 	for name, row := range map[string]struct {
 		client steps
 		want   []string
@@ -68,7 +70,8 @@ func TestHTTP1(t *testing.T) {
 	}
 	withRig(t, "the client never reads", func(t *testing.T, r *rig) {
 		_, _ = io.WriteString(r, get("/"))
-		if r.server.Wait(); time.Since(r.began) != 30*time.Second {
+		r.server.Wait()
+		if time.Since(r.began) != 30*time.Second {
 			t.Errorf("the connection has ended after %v, want 30s", time.Since(r.began))
 		}
 	})

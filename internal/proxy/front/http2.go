@@ -96,7 +96,8 @@ func (c *conn) startHTTP2(rest string) {
 	_ = s.queue().WriteSettings(http2.Setting{ID: http2.SettingMaxConcurrentStreams, Val: maxStreams}, http2.Setting{ID: http2.SettingMaxHeaderListSize, Val: uint32(limit)})
 	_ = s.queue().WriteWindowUpdate(0, connectionWindow-initialWindow)
 	s.mu.Unlock()
-	if c.http2.Store(s); c.server.stopping.Load() {
+	c.http2.Store(s)
+	if c.server.stopping.Load() {
 		s.shutdown()
 	}
 	s.read()
@@ -110,12 +111,14 @@ func (c *session) read() {
 	var err error
 	for err == nil {
 		if c.in.Buffered() == 0 {
-			if err = c.awaitFor(awake); err == nil {
+			err = c.awaitFor(awake)
+			if err == nil {
 				_, err = c.in.Peek(1)
 			}
 		}
 		if isTimeout(err) {
-			if err = c.awaitFor(settings.IdleTimeout); err == nil {
+			err = c.awaitFor(settings.IdleTimeout)
+			if err == nil {
 				c.framer.Reader = nil
 				frameReaders.Put(c.framer)
 				c.framer = nil
@@ -170,7 +173,8 @@ func (c *session) shutdown() {
 func (c *session) goAway(code http2.ErrCode) {
 	if !c.closed && (!c.goingAway || code != http2.ErrCodeNo) {
 		if !c.goingAway {
-			c.goingAway, c.lastServed = true, c.lastID
+			c.goingAway = true
+			c.lastServed = c.lastID
 		}
 		_ = c.queue().WriteGoAway(c.lastServed, code, nil)
 	}
@@ -189,7 +193,8 @@ func (c *session) end(err error) {
 	c.mu.Lock()
 	code, violated := errors.AsType[http2.ConnectionError](err)
 	if errors.Is(err, http2.ErrFrameTooLarge) {
-		code, violated = http2.ConnectionError(http2.ErrCodeFrameSize), true
+		code = http2.ConnectionError(http2.ErrCodeFrameSize)
+		violated = true
 	}
 	if violated {
 		c.server.logViolation(c.RemoteAddr(), code)

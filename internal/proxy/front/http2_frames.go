@@ -33,10 +33,12 @@ const (
 func (a *allowance) earn(n, most int) { a.left = min(a.left+n, most) }
 
 func (a *allowance) spend(n int) error {
-	if a.left -= n; a.left < 0 {
+	a.left -= n
+	if a.left < 0 {
 		now := time.Now()
 		a.left += int(min(now.Sub(a.refilled).Seconds()*allowedPerSecond, allowedAtOnce))
-		if a.refilled = now; a.left < 0 {
+		a.refilled = now
+		if a.left < 0 {
 			return errFlood
 		}
 	}
@@ -68,7 +70,8 @@ func (c *session) readFrame() error {
 		err = c.handle(frame)
 	}
 	// HEADERS that were not decoded leave the two tables of HPACK apart.
-	if failed, ok := errors.AsType[http2.StreamError](err); ok && header.Type != http2.FrameHeaders && !c.isIdle(failed.StreamID) {
+	failed, ok := errors.AsType[http2.StreamError](err)
+	if ok && header.Type != http2.FrameHeaders && !c.isIdle(failed.StreamID) {
 		return c.refuse(failed.StreamID, failed.Code)
 	} else if ok {
 		return errProtocol
@@ -109,7 +112,8 @@ func (c *session) handle(frame http2.Frame) (err error) {
 		if size := len(f.Data()); c.streams[f.StreamID] != nil && (size > 0 || f.StreamEnded()) {
 			cost = 0
 		} else if size > 0 && size <= c.dropping {
-			cost, c.dropping = 0, c.dropping-size
+			cost = 0
+			c.dropping = c.dropping - size
 		}
 		err = c.handleData(f)
 	case *http2.SettingsFrame:
@@ -146,7 +150,8 @@ func (c *session) handle(frame http2.Frame) (err error) {
 }
 
 func (c *session) handleData(f *http2.DataFrame) error {
-	if c.received += int(f.Length); c.received > connectionWindow/2 {
+	c.received += int(f.Length)
+	if c.received > connectionWindow/2 {
 		_ = c.queue().WriteWindowUpdate(0, uint32(c.received))
 		c.received = 0
 	}
@@ -194,7 +199,8 @@ func (c *session) handleSettings(f *http2.SettingsFrame) error {
 func (c *session) handleWindowUpdate(f *http2.WindowUpdateFrame) error {
 	switch s := c.streams[f.StreamID]; {
 	case f.StreamID == 0:
-		if c.window += int64(f.Increment); c.window > maxWindow {
+		c.window += int64(f.Increment)
+		if c.window > maxWindow {
 			return http2.ConnectionError(http2.ErrCodeFlowControl)
 		}
 		c.offer()

@@ -78,7 +78,8 @@ func (c *session) run() {
 		for part := range slices.Chunk(batch.Bytes(), 2*frameSize) {
 			c.writePart(part)
 		}
-		if batch.Reset(); batch.Cap() <= 4*maxQueued {
+		batch.Reset()
+		if batch.Cap() <= 4*maxQueued {
 			spareFrames.Put(batch)
 		}
 	}
@@ -108,7 +109,8 @@ func (c *session) queueHeaders(id uint32, status int, h message.Header, last boo
 		c.encode(0, ":status", string(strconv.AppendInt(digits[:0], int64(status), 10)))
 	}
 	for i := range h {
-		if f := &h[i]; !isOfConnection(f.Name) && (f.Name != "Content-Length" || status >= 200 && status != 204) {
+		f := &h[i]
+		if !isOfConnection(f.Name) && (f.Name != "Content-Length" || status >= 200 && status != 204) {
 			c.encode(i+1, f.Name, f.Value)
 		}
 	}
@@ -118,7 +120,8 @@ func (c *session) queueHeaders(id uint32, status int, h message.Header, last boo
 		part = c.encoded.Next(frameSize)
 		_ = c.queue().WriteContinuation(id, c.encoded.Len() == 0, part)
 	}
-	if c.encoded.Reset(); c.encoded.Cap() > tableSize {
+	c.encoded.Reset()
+	if c.encoded.Cap() > tableSize {
 		c.encoded = bytes.Buffer{}
 	}
 }
@@ -133,7 +136,8 @@ func (o *output) encode(position int, name, value string) {
 		}
 		f = &o.recent[position]
 	}
-	if value = message.Trim(value); f.Value != value {
+	value = message.Trim(value)
+	if f.Value != value {
 		if !message.IsValue(value) {
 			return
 		}

@@ -21,7 +21,8 @@ func (b *headerBlock) tooLarge() bool { return b.size > b.limit }
 
 func (c *session) addField(f hpack.HeaderField) {
 	b := &c.block
-	if b.size += int(f.Size()); len(*b.fields) == maxFields {
+	b.size += int(f.Size())
+	if len(*b.fields) == maxFields {
 		b.size = b.limit + 1
 	}
 	if b.tooLarge() {
@@ -33,9 +34,11 @@ func (c *session) addField(f hpack.HeaderField) {
 
 // decode reads a whole block. Even one that is too large changes the decoder's table, but one of twice the limit ends the connection.
 func (c *session) decode(first *http2.HeadersFrame, fields *message.Header) (continuations int, err error) {
-	c.block.fields, c.block.size = fields, 0
+	c.block.fields = fields
+	c.block.size = 0
 	c.decoder.SetEmitEnabled(true)
-	fragment, ended := first.HeaderBlockFragment(), first.HeadersEnded()
+	fragment := first.HeaderBlockFragment()
+	ended := first.HeadersEnded()
 	if !ended {
 		if err := c.awaitFor(c.server.settings.HeaderTimeout); err != nil {
 			return 0, err
@@ -56,7 +59,8 @@ func (c *session) decode(first *http2.HeadersFrame, fields *message.Header) (con
 			return 0, err
 		}
 		next := frame.(*http2.ContinuationFrame) // the Framer lets no other through
-		fragment, ended = next.HeaderBlockFragment(), next.HeadersEnded()
+		fragment = next.HeaderBlockFragment()
+		ended = next.HeadersEnded()
 		size += len(fragment)
 	}
 }
@@ -64,7 +68,8 @@ func (c *session) decode(first *http2.HeadersFrame, fields *message.Header) (con
 // readHeaders starts a request, or ends one with its trailers.
 func (c *session) readHeaders(f *http2.HeadersFrame) error {
 	s := c.newStream(f.StreamID)
-	ended, loops := f.StreamEnded(), f.HasPriority() && f.Priority.StreamDep == s.id
+	ended := f.StreamEnded()
+	loops := f.HasPriority() && f.Priority.StreamDep == s.id
 	continuations, err := c.decode(f, &s.request.Header)
 	if err != nil {
 		return err
@@ -94,7 +99,9 @@ func (c *session) readHeaders(f *http2.HeadersFrame) error {
 	case len(c.streams) == maxStreams || c.handlers == 2*maxStreams: // a reset does not end a handler at once
 		return c.refuse(s.id, http2.ErrCodeRefusedStream)
 	default:
-		c.streams[s.id], s.window, s.ended = s, c.streamWindow, ended
+		c.streams[s.id] = s
+		s.window = c.streamWindow
+		s.ended = ended
 		c.handlers++
 		c.server.dispatch(s)
 	}
@@ -104,20 +111,26 @@ func (c *session) readHeaders(f *http2.HeadersFrame) error {
 // describe turns the decoded fields into a request. It reports whether that is well formed (RFC 9113, Sections 8.2 and 8.3).
 func (s *stream) describe(ended bool) bool {
 	r := &s.request
-	r.Proto, r.Version = "HTTP/2.0", message.HTTP2
+	r.Proto = "HTTP/2.0"
+	r.Version = message.HTTP2
 	var scheme string
 	pseudo, seen := 0, 0
 	for ; pseudo < len(r.Header) && strings.HasPrefix(r.Header[pseudo].Name, ":"); pseudo++ {
-		f, bit := &r.Header[pseudo], 0
+		f := &r.Header[pseudo]
+		bit := 0
 		switch f.Name {
 		case ":method":
-			r.Method, bit = f.Value, 1
+			r.Method = f.Value
+			bit = 1
 		case ":scheme":
-			scheme, bit = f.Value, 2
+			scheme = f.Value
+			bit = 2
 		case ":authority":
-			r.Host, bit = f.Value, 4
+			r.Host = f.Value
+			bit = 4
 		case ":path":
-			r.Target, bit = f.Value, 8
+			r.Target = f.Value
+			bit = 8
 		}
 		if bit == 0 || seen&bit != 0 || !message.IsValue(f.Value) {
 			return false
@@ -141,7 +154,8 @@ func (s *stream) describe(ended bool) bool {
 	s.mayContinue = r.Header.HasToken("Expect", "100-continue")
 
 	var err error
-	if r.ContentLength, err = r.Header.Length(); ended && r.ContentLength < 0 {
+	r.ContentLength, err = r.Header.Length()
+	if ended && r.ContentLength < 0 {
 		r.ContentLength = 0
 	} else if r.ContentLength != 0 {
 		r.Body = s

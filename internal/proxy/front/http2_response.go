@@ -61,7 +61,9 @@ func (s *stream) sendBody(p []byte, last bool) error {
 			return err
 		}
 		n := max(0, min(int64(len(p)), frameSize, s.window, c.window))
-		s.window, c.window, more = s.window-n, c.window-n, n < int64(len(p))
+		s.window = s.window - n
+		c.window = c.window - n
+		more = n < int64(len(p))
 		_ = c.queue().WriteData(s.id, last && !more, p[:n])
 		p = p[n:]
 		c.overhead.earn(int(n)/bytesPerEarned, mostEarned)

@@ -60,14 +60,16 @@ func (c *session) newStream(id uint32) *stream {
 		s = &stream{readable: make(chan struct{}, 1), writable: make(chan struct{}, 1)}
 		s.wire = s
 	}
-	s.session, s.id = c, id
+	s.session = c
+	s.id = id
 	s.open(c.conn)
 	return s
 }
 
 // run answers the request.
 func (s *stream) run() {
-	c, complete := s.session, true
+	c := s.session
+	complete := true
 	if s.tooLarge {
 		s.refuse(http.StatusRequestHeaderFieldsTooLarge, message.ErrTooLarge)
 	} else {
@@ -79,7 +81,8 @@ func (s *stream) run() {
 	if !complete && s.closed == nil {
 		c.reset(s.id, http2.ErrCodeInternal, errReset)
 	}
-	if c.handlers--; c.handlers == 0 {
+	c.handlers--
+	if c.handlers == 0 {
 		c.idleSince = time.Now()
 		c.settle()
 	}
@@ -92,7 +95,9 @@ func (s *stream) run() {
 // close ends the stream's reads and writes. The caller holds the lock.
 func (s *stream) close(cause error) {
 	delete(s.session.streams, s.id)
-	if s.closed, s.body = cause, (bytes.Buffer{}); s.grown {
+	s.closed = cause
+	s.body = (bytes.Buffer{})
+	if s.grown {
 		s.session.grown--
 	}
 	s.lifetime.leave()
@@ -135,8 +140,10 @@ func (s *stream) receiveWindow() int {
 
 // receive takes a part of the body. The caller holds the lock.
 func (s *stream) receive(f *http2.DataFrame) error {
-	size, code := int64(len(f.Data())), http2.ErrCodeNo
-	switch s.used += int(f.Length); {
+	size := int64(len(f.Data()))
+	code := http2.ErrCodeNo
+	s.used += int(f.Length)
+	switch {
 	case s.ended:
 		code = http2.ErrCodeStreamClosed
 	case s.used > s.receiveWindow():
@@ -148,7 +155,8 @@ func (s *stream) receive(f *http2.DataFrame) error {
 		return http2.StreamError{StreamID: s.id, Code: code}
 	}
 	s.body.Write(f.Data())
-	s.expected, s.ended = s.expected-size, f.StreamEnded()
+	s.expected = s.expected - size
+	s.ended = f.StreamEnded()
 	s.consume(int(f.Length)-int(size), false) // the padding
 	signal(s.readable)
 	return nil
@@ -165,7 +173,8 @@ func (s *stream) receiveTrailer(block *stream, ends bool) http2.ErrCode {
 	}
 	named := map[string]bool{} // only those are kept, as in net/http
 	for name := range s.request.Header.Tokens("Trailer") {
-		if name = http.CanonicalHeaderKey(name); !isOfFraming(name) {
+		name = http.CanonicalHeaderKey(name)
+		if !isOfFraming(name) {
 			named[name] = true
 		}
 	}
@@ -181,8 +190,10 @@ func (s *stream) receiveTrailer(block *stream, ends bool) http2.ErrCode {
 
 // consume lets the client send more.
 func (s *stream) consume(n int, mayGrow bool) {
-	c, before := s.session, s.receiveWindow()
-	if s.consumed += n; s.consumed < before/4 || s.ended {
+	c := s.session
+	before := s.receiveWindow()
+	s.consumed += n
+	if s.consumed < before/4 || s.ended {
 		return
 	}
 	if mayGrow && !s.grown && c.grown < maxGrown {
@@ -190,7 +201,8 @@ func (s *stream) consume(n int, mayGrow bool) {
 		c.grown++
 	}
 	_ = c.queue().WriteWindowUpdate(s.id, uint32(s.consumed+s.receiveWindow()-before))
-	s.used, s.consumed = s.used-s.consumed, 0
+	s.used = s.used - s.consumed
+	s.consumed = 0
 }
 
 func (s *stream) Read(p []byte) (int, error) {
@@ -210,7 +222,8 @@ func (s *stream) Read(p []byte) (int, error) {
 		return 0, s.closed
 	}
 	n, _ := s.body.Read(p)
-	if s.consume(n, true); s.ended && s.body.Len() == 0 {
+	s.consume(n, true)
+	if s.ended && s.body.Len() == 0 {
 		return n, io.EOF
 	}
 	return n, nil

@@ -148,7 +148,8 @@ func TestHTTP2Bounds(t *testing.T) {
 		}, 0},
 	} {
 		withRig(t, name, func(t *testing.T, r *rig) {
-			c, id := r.greet(initialWindow), uint32(1)
+			c := r.greet(initialWindow)
+			id := uint32(1)
 			var ended atomic.Bool
 			go func() { r.server.Wait(); ended.Store(true) }()
 			for ; id < 8000 && !ended.Load(); id += 2 {
@@ -172,12 +173,15 @@ func TestHTTP2HeavyClients(t *testing.T) {
 		"window updates and a ping for each frame": {1 << 10, func(t *testing.T, c rig2) int {
 			c.get(1, fmt.Sprint("/bytes?", 2<<20))
 			return c.finish(t, 1, func(id, size uint32) {
-				_, _, _ = c.WriteWindowUpdate(0, size), c.WriteWindowUpdate(id, size), c.WritePing(false, [8]byte{})
+				_ = c.WriteWindowUpdate(0, size)
+				_ = c.WriteWindowUpdate(id, size)
+				_ = c.WritePing(false, [8]byte{})
 			})
 		}, 2 << 20},
 		"100 streams cancelled and opened again": {initialWindow, func(t *testing.T, c rig2) int {
 			for id := uint32(1); id < 1000; id += 2 {
-				if c.post(id, "/count"); id%200 == 199 {
+				c.post(id, "/count")
+				if id%200 == 199 {
 					for i := range uint32(100) {
 						_ = c.WriteRSTStream(id-2*i, http2.ErrCodeCancel)
 					}

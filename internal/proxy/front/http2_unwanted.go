@@ -37,7 +37,8 @@ func (c *session) reset(id uint32, code http2.ErrCode, cause error) {
 
 // resetSoon closes a stream whose response has ended before its request (RFC 9113, Section 8.1).
 func (s *stream) resetSoon() {
-	c, id := s.session, s.id
+	c := s.session
+	id := s.id
 	if len(c.delayed) >= maxStreams {
 		c.reset(id, http2.ErrCodeNo, errReset)
 		return

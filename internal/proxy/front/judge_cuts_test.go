@@ -106,7 +106,8 @@ func TestSlowStricterOnlyWhereNginxIs(t *testing.T) {
 	accepts2 := func(frames string) bool {
 		for in := newFramer(send("2", greeting+frames+headers(99, endAll, get2))); ; {
 			f, err := in.ReadFrame()
-			if h, ok := f.(*http2.MetaHeadersFrame); err != nil || f.Header().Type == http2.FrameRSTStream || ok && h.PseudoValue("status") != "204" {
+			h, ok := f.(*http2.MetaHeadersFrame)
+			if err != nil || f.Header().Type == http2.FrameRSTStream || ok && h.PseudoValue("status") != "204" {
 				return false
 			} else if ok && h.StreamID == 99 {
 				return true

@@ -54,7 +54,8 @@ func judge1(t *testing.T, stream string, cut int) (exception string) {
 	ours.send(stream, cut)
 	ours.end(t)
 	want, texts, rest := verdict(t, stream, cut)
-	got, i := ours.got, 0
+	got := ours.got
+	i := 0
 	for i < min(len(got), len(want)) && same(*got[i], *want[i]) {
 		i++
 	}
@@ -87,7 +88,8 @@ func same(a, b request) bool {
 
 // failsAlone reports whether two requests differ only in that the body of the first has failed.
 func failsAlone(a, b request) bool {
-	b.End, b.Trailer = "badly", nil
+	b.End = "badly"
+	b.Trailer = nil
 	return same(a, b)
 }
 
@@ -116,7 +118,9 @@ func verdict(t *testing.T, stream string, cut int) (requests []*request, texts [
 			}
 			_, _ = io.Copy(io.Discard, q.Body) // got has the result
 			text := rest[:len(rest)-source.Len()-in.Buffered()]
-			requests, texts, rest = append(requests, got), append(texts, text), rest[len(text):]
+			requests = append(requests, got)
+			texts = append(texts, text)
+			rest = rest[len(text):]
 			if q.Method == http.MethodPost { // RFC 9112, Section 2.2
 				rest = rest[min(4, len(rest)-len(strings.TrimLeft(rest, "\r\n"))):]
 			}

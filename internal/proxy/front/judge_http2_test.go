@@ -143,9 +143,11 @@ func (r *trial2) take(t *testing.T, s step, text string, cut int) {
 			r.code = last.ErrCode
 		}
 		h := f.Header()
-		if r.gone = r.gone || h.Type == http2.FrameGoAway; h.Type == http2.FrameData && h.Length > 0 {
+		r.gone = r.gone || h.Type == http2.FrameGoAway
+		if h.Type == http2.FrameData && h.Length > 0 {
 			r.credit[0] -= int64(h.Length)
-			if r.credit[h.StreamID] -= int64(h.Length); r.credit[0] < 0 || r.credit[h.StreamID]+r.initial < 0 {
+			r.credit[h.StreamID] -= int64(h.Length)
+			if r.credit[0] < 0 || r.credit[h.StreamID]+r.initial < 0 {
 				t.Errorf("%T wrote beyond a window: %v", r.engine, h)
 			}
 		}
@@ -164,7 +166,8 @@ func (r *trial2) requests() (all []request) {
 			return name == "Content-Length" || name == "Transfer-Encoding" || name == "Trailer"
 		})...)
 		if q.End == "badly" || q.End == "" && r.gone { // net/http closes a second after its GOAWAY
-			q.End, q.Body = "badly", ""
+			q.End = "badly"
+			q.Body = ""
 		}
 		all = append(all, q)
 	}
@@ -173,7 +176,9 @@ func (r *trial2) requests() (all []request) {
 
 // judge2 compares the engines after each step, until they part for a known reason. It returns the name of an exception.
 func judge2(t *testing.T, frames string, cut int) (exception string) {
-	ours, standard, source := start2(false), start2(true), strings.NewReader(frames)
+	ours := start2(false)
+	standard := start2(true)
+	source := strings.NewReader(frames)
 	defer standard.end(t)
 	defer ours.end(t)
 	var last, counted uint32
@@ -181,20 +186,25 @@ func judge2(t *testing.T, frames string, cut int) (exception string) {
 		var s step
 		begin := len(frames) - source.Len()
 		s.FrameHeader, _ = http2.ReadFrameHeader(strings.NewReader(frames[begin:])) // the Framer has the error
-		if s.frame, s.err = in.ReadFrame(); s.err != nil {
+		s.frame, s.err = in.ReadFrame()
+		if s.err != nil {
 			s.frame = nil
 		}
-		s.old, s.skipped = s.StreamID <= last, counted < s.StreamID && s.StreamID <= last
+		s.old = s.StreamID <= last
+		s.skipped = counted < s.StreamID && s.StreamID <= last
 		if s.Type == http2.FrameHeaders {
-			if last = max(last, s.StreamID); s.err == nil {
+			last = max(last, s.StreamID)
+			if s.err == nil {
 				counted = max(counted, s.StreamID)
 			}
 		}
-		text, at := frames[begin:len(frames)-source.Len()], cut
+		text := frames[begin : len(frames)-source.Len()]
+		at := cut
 		if cut != everyByte {
 			at -= begin
 		}
-		if ours.take(t, s, text, at); !parted {
+		ours.take(t, s, text, at)
+		if !parted {
 			standard.take(t, s, text, at)
 			got, want := ours.requests(), standard.requests()
 			s.ours = ours.code

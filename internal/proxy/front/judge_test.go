@@ -63,7 +63,8 @@ func start(standard bool, open func(net.Conn) message.Handler) *trial {
 		open = func(net.Conn) message.Handler { return r }
 	}
 	s := front.Settings{Open: open, MaxHeader: 1 << 20, HeaderTimeout: time.Hour, IdleTimeout: time.Hour, Log: slog.New(slog.NewTextHandler(&r.log, nil))}
-	if r.engine = front.New(s); standard {
+	r.engine = front.New(s)
+	if standard {
 		r.engine = front.NewStandard(s)
 	}
 	client, server := net.Pipe()
@@ -112,7 +113,8 @@ func (r *trial) Serve(w message.Client, q *message.Request) {
 	end := "well"
 	if q.Body != nil {
 		body, err := io.ReadAll(q.Body)
-		if got.Body = string(body); err != nil {
+		got.Body = string(body)
+		if err != nil {
 			end = "badly"
 		} else if trailer := q.Body.Trailer(); len(trailer) > 0 {
 			got.Trailer = normal(trailer)
@@ -137,7 +139,8 @@ func (q *request) answer() string {
 func normal(fields message.Header) http.Header {
 	h := http.Header{}
 	for _, f := range fields.Clone() {
-		switch value := message.Trim(f.Value); f.Name { // a server trims it too
+		value := message.Trim(f.Value)
+		switch f.Name { // a server trims it too
 		case "Host": // is compared as the request's
 		case "Trailer": // becomes a set of names
 			for name := range (message.Header{f}).Tokens("Trailer") {

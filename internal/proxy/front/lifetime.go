@@ -30,7 +30,8 @@ func (l *lifetime) Done() <-chan struct{} {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.inner == nil {
-		if l.inner, l.cancel = context.WithCancel(context.Background()); l.left.Load() {
+		l.inner, l.cancel = context.WithCancel(context.Background())
+		if l.left.Load() {
 			l.cancel()
 		} else if l.watch != nil {
 			l.watch()
@@ -65,7 +66,8 @@ func (l *lifetime) reset() {
 	defer l.mu.Unlock()
 	if l.inner != nil {
 		l.cancel()
-		l.inner, l.cancel = nil, nil
+		l.inner = nil
+		l.cancel = nil
 	}
 	l.left.Store(false)
 }

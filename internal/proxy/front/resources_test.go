@@ -51,7 +51,8 @@ func TestOnlyBusyConnectionsHoldABuffer(t *testing.T) {
 		c.get(1, "/")
 		c.finish(t, 1, nil)
 		busy := r.holdsBuffer()
-		if time.Sleep(awake); !busy || r.holdsBuffer() {
+		time.Sleep(awake)
+		if !busy || r.holdsBuffer() {
 			t.Errorf("after a request: %v; after a pause: %v", busy, r.holdsBuffer())
 		}
 	})

@@ -41,7 +41,9 @@ type exchange struct {
 
 // open completes a request that has just been read.
 func (x *exchange) open(c *conn) {
-	x.request.TLS, x.request.Context, x.request.Text = c.tls, &x.lifetime, &x.text
+	x.request.TLS = c.tls
+	x.request.Context = &x.lifetime
+	x.request.Text = &x.text
 	x.timeout = usualWriteTimeout
 }
 
@@ -52,7 +54,12 @@ func (x *exchange) reset() {
 	x.header.Reset()
 	x.request.Header.Reset()
 	x.request = message.Request{Header: x.request.Header}
-	x.trailer, x.status, x.written, x.held, x.begun, x.err = nil, 0, 0, x.held[:0], false, nil
+	x.trailer = nil
+	x.status = 0
+	x.written = 0
+	x.held = x.held[:0]
+	x.begun = false
+	x.err = nil
 }
 
 func (x *exchange) Header() *message.Header         { return &x.header }
@@ -66,7 +73,8 @@ func (x *exchange) WriteHeader(status int) {
 		x.wire.sendInterim(status)
 	default:
 		x.status = status
-		if x.length, _ = x.header.Length(); x.length < 0 {
+		x.length, _ = x.header.Length()
+		if x.length < 0 {
 			x.header.Del("Content-Length")
 		}
 	}
@@ -77,10 +85,12 @@ func (x *exchange) hasBody() bool {
 }
 
 func (x *exchange) Write(p []byte) (int, error) {
-	if x.WriteHeader(http.StatusOK); !x.hasBody() || len(p) == 0 {
+	x.WriteHeader(http.StatusOK)
+	if !x.hasBody() || len(p) == 0 {
 		return len(p), nil
 	}
-	switch x.written += int64(len(p)); {
+	x.written += int64(len(p))
+	switch {
 	case x.err != nil:
 	case x.length >= 0 && x.written > x.length:
 		x.err = http.ErrContentLength
@@ -97,9 +107,11 @@ func (x *exchange) Write(p []byte) (int, error) {
 
 // begin sends the header and the held bytes.
 func (x *exchange) begin(last bool) error {
-	if x.WriteHeader(http.StatusOK); !x.begun && x.err == nil {
+	x.WriteHeader(http.StatusOK)
+	if !x.begun && x.err == nil {
 		x.begun = true
-		if x.err = x.wire.sendHeader(last && len(x.held) == 0); x.err == nil && len(x.held) > 0 {
+		x.err = x.wire.sendHeader(last && len(x.held) == 0)
+		if x.err == nil && len(x.held) > 0 {
 			x.err = x.wire.sendBody(x.held, last)
 		}
 	}

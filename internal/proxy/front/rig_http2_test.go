@@ -77,7 +77,8 @@ func (c rig2) finish(t *testing.T, responses int, each func(id, size uint32)) (t
 			t.Errorf("%d responses are missing: %v, %v", responses, f, err)
 			return total
 		case *http2.DataFrame:
-			if total += int(f.Length); f.StreamEnded() {
+			total += int(f.Length)
+			if f.StreamEnded() {
 				responses--
 			}
 			if each != nil && f.Length > 0 {

@@ -49,7 +49,8 @@ func withRig(t *testing.T, name string, test func(*testing.T, *rig)) {
 	t.Run(name, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			client, socket := net.Pipe()
-			r, l := &rig{Conn: client, in: bufio.NewReaderSize(client, 64<<10), began: time.Now()}, make(pipeListener, 1)
+			r := &rig{Conn: client, in: bufio.NewReaderSize(client, 64<<10), began: time.Now()}
+			l := make(pipeListener, 1)
 			r.server = New(Settings{
 				Open:      func(net.Conn) message.Handler { return r },
 				MaxHeader: 32 << 10, HeaderTimeout: 10 * time.Second, IdleTimeout: 75 * time.Second, Log: slog.New(slog.DiscardHandler),

@@ -113,7 +113,8 @@ func (s *Server) add(c *conn) bool {
 func (s *Server) remove(c *conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if delete(s.conns, c); !c.removed {
+	delete(s.conns, c)
+	if !c.removed {
 		c.removed = true
 		s.open.Done()
 	}
@@ -164,7 +165,8 @@ func (s *Server) dispatch(j job) {
 func (s *Server) work(j job) {
 	for growStack(0); j != nil; s.idleWorkers.Add(-1) {
 		j.run()
-		if j = nil; s.idleWorkers.Add(1) <= maxIdleWorkers {
+		j = nil
+		if s.idleWorkers.Add(1) <= maxIdleWorkers {
 			select {
 			case j = <-s.jobs:
 			case <-s.closed:

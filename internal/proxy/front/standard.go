@@ -89,7 +89,8 @@ type serverLog struct{ slog.Handler }
 
 func (l serverLog) Handle(ctx context.Context, r slog.Record) error {
 	if !strings.Contains(r.Message, "panic serving") && !strings.Contains(r.Message, "Accept error") {
-		if r.Level = slog.LevelDebug; !l.Enabled(ctx, r.Level) {
+		r.Level = slog.LevelDebug
+		if !l.Enabled(ctx, r.Level) {
 			return nil
 		}
 	}
@@ -113,7 +114,8 @@ func serveStandard(w http.ResponseWriter, r *http.Request) {
 	for name := range r.Trailer {
 		request.Header.Add("Trailer", name)
 	}
-	if c.ended.Store(r.ContentLength == 0); r.ContentLength != 0 {
+	c.ended.Store(r.ContentLength == 0)
+	if r.ContentLength != 0 {
 		request.Body = c
 	}
 	if r.ProtoMajor == 1 {

@@ -75,14 +75,16 @@ func (c *standardClient) WriteHeader(status int) {
 		}
 		h[key] = append(h[key], f.Value)
 	}
-	if c.begun = status >= http.StatusOK; !c.begun {
+	c.begun = status >= http.StatusOK
+	if !c.begun {
 		c.arm()
 		defer c.disarm()
 	} else if c.last {
 		h.Set("Connection", "close") // HTTP/2 sends GOAWAY for it
 	}
 	// net/http would read the rest of the body first. Only MaxBytesReader makes it close the connection gracefully instead.
-	if c.unread = c.begun && !c.ended.Load() && c.r.ProtoMajor == 1; c.unread {
+	c.unread = c.begun && !c.ended.Load() && c.r.ProtoMajor == 1
+	if c.unread {
 		_, _ = http.MaxBytesReader(c.w, io.NopCloser(strings.NewReader(".")), 0).Read(make([]byte, 1))
 	}
 	c.w.WriteHeader(status)
@@ -116,7 +118,8 @@ func (c *standardClient) finish(socket net.Conn) {
 		return
 	}
 	c.WriteHeader(http.StatusOK)
-	if c.arm(); c.unread {
+	c.arm()
+	if c.unread {
 		c.SetReadDeadline(time.Now().Add(unwantedBody))
 		linger(socket)
 	}

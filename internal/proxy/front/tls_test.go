@@ -38,7 +38,8 @@ func TestQuietTLSHasNoWriteDeadline(t *testing.T) {
 	for protocol, request := range map[string]string{"http/1.1": "GET / HTTP/1.1\r\nHost: x\r\n\r\n", "h2": preface} {
 		synctest.Test(t, func(t *testing.T) {
 			near, far := net.Pipe()
-			socket, l := &watchedConn{Conn: far}, make(pipeListener, 1)
+			socket := &watchedConn{Conn: far}
+			l := make(pipeListener, 1)
 			s := New(Settings{
 				Open: func(net.Conn) message.Handler { return new(rig) }, MaxHeader: 1 << 10, HeaderTimeout: time.Minute, IdleTimeout: time.Minute,
 				TLS: &tls.Config{Certificates: []tls.Certificate{pair}, NextProtos: []string{protocol}, SessionTicketsDisabled: true},
@@ -52,7 +53,8 @@ func TestQuietTLSHasNoWriteDeadline(t *testing.T) {
 			go func() { _, _ = io.Copy(io.Discard, client) }()
 			for _, text := range []string{"", request} {
 				fmt.Fprint(client, text)
-				if synctest.Wait(); socket.bounded.Load() {
+				synctest.Wait()
+				if socket.bounded.Load() {
 					t.Errorf("%s: there is a deadline after %q", protocol, text)
 				}
 			}

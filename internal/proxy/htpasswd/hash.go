@@ -68,9 +68,11 @@ func parseHash(hash string) matcher {
 }
 
 func parseSHACrypt(kind, statedRounds, salt, sum string) matcher {
-	newHash, order := sha256.New, sha256Order
+	newHash := sha256.New
+	order := sha256Order
 	if kind == "6" {
-		newHash, order = sha512.New, sha512Order
+		newHash = sha512.New
+		order = sha512Order
 	}
 	if len(sum) != base64.RawStdEncoding.EncodedLen(len(order)) {
 		return nil

@@ -72,14 +72,16 @@ func (l *List) users() (*users, error) {
 	}
 	l.reading.Lock()
 	defer l.reading.Unlock()
-	if old = l.current.Load(); l.holds(old) {
+	old = l.current.Load()
+	if l.holds(old) {
 		return old, nil
 	}
 	u, warnings, err := l.read(old)
 	if err != nil && !l.missed {
 		l.warn(refusal(err))
 	}
-	if l.missed = err != nil; l.missed {
+	l.missed = err != nil
+	if l.missed {
 		return nil, err
 	}
 	if old == nil || old.secret != u.secret {
@@ -149,7 +151,8 @@ func (u *users) add(name, hash string, old *users) error {
 	if old != nil && old.byName[name] != nil && old.byName[name].hash == hash {
 		added = old.byName[name]
 	}
-	u.byName[name], u.all = added, append(u.all, added)
+	u.byName[name] = added
+	u.all = append(u.all, added)
 	return nil
 }
 

@@ -76,7 +76,8 @@ func (v *Verifier) Verify(ctx context.Context, l *List, client netip.Addr, name,
 // find returns a user. For an unknown name it returns another, always the same, whose hash takes as long as a real name's.
 func (u *users) find(name string) (found *user, known bool) {
 	sum := sha256.Sum256(append(append(make([]byte, 0, 128), u.secret[:]...), name...))
-	if found = u.byName[name]; found != nil {
+	found = u.byName[name]
+	if found != nil {
 		return found, true
 	}
 	return u.all[binary.BigEndian.Uint32(sum[:])%uint32(len(u.all))], false

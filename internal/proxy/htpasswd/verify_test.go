@@ -50,7 +50,8 @@ func TestFormsOfFiles(t *testing.T) {
 		"stray blanks": " ann:{PLAIN}a \nbob:{PLAIN}b\t\n",
 	} {
 		t.Run(name, func(t *testing.T) {
-			v, l := NewVerifier(), listOf(t, text)
+			v := NewVerifier()
+			l := listOf(t, text)
 			for login, want := range map[string]error{"ann:a": nil, "bob:b": nil, "ann:b": ErrWrong, "Ann:a": ErrWrong, "#bob:x": ErrWrong} {
 				expect(t, v, l, login, want)
 			}
@@ -63,7 +64,8 @@ func TestFormsOfFiles(t *testing.T) {
 
 func TestBadLinesAdmitNobodyAndSpareTheOthers(t *testing.T) {
 	long := strings.Repeat("x", longestPassword)
-	v, l := NewVerifier(), listOf(t, "secret\nann:secret\nann:{PLAIN}a\n:{PLAIN}\nbob:{PLAIN}b\ncy:{PLAIN}c\nd\ne\nf:{PLAIN}"+long+"\ng:{PLAIN}x"+long,
+	v := NewVerifier()
+	l := listOf(t, "secret\nann:secret\nann:{PLAIN}a\n:{PLAIN}\nbob:{PLAIN}b\ncy:{PLAIN}c\nd\ne\nf:{PLAIN}"+long+"\ng:{PLAIN}x"+long,
 		model.User{Name: "bob", Hash: "{PLAIN}fixed"})
 	var warned []string
 	l.warn = func(err error) { warned = append(warned, strings.TrimPrefix(err.Error(), l.settings.File)) }
@@ -83,7 +85,8 @@ func TestBadLinesAdmitNobodyAndSpareTheOthers(t *testing.T) {
 }
 
 func TestChangesCountAtOnce(t *testing.T) {
-	v, l := NewVerifier(), listOf(t, "ann:{PLAIN}a")
+	v := NewVerifier()
+	l := listOf(t, "ann:{PLAIN}a")
 	path := l.settings.File
 	expect(t, v, l, "ann:a", nil)
 	write(t, path, "ann:{PLAIN}b") // perhaps within the same tick
@@ -134,7 +137,8 @@ func slowed(t *testing.T, l *List) (hashes map[*user]int) {
 
 func TestWhatIsHashed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		v, l := NewVerifier(), listOf(t, "ann:{PLAIN}a\nbob:{PLAIN}a\n")
+		v := NewVerifier()
+		l := listOf(t, "ann:{PLAIN}a\nbob:{PLAIN}a\n")
 		hashes := slowed(t, l)
 		takes := func(what string, want time.Duration, times int, login string, result error) {
 			start := time.Now()
@@ -142,7 +146,8 @@ func TestWhatIsHashed(t *testing.T) {
 			for range times {
 				all.Go(func() { expect(t, v, l, login, result) })
 			}
-			if all.Wait(); time.Since(start) != want {
+			all.Wait()
+			if time.Since(start) != want {
 				t.Errorf("%s: took %v, want %v", what, time.Since(start), want)
 			}
 		}
@@ -176,16 +181,19 @@ func TestFloodDelaysOthersByOneHash(t *testing.T) {
 		for v.laneOf(flooder) == v.laneOf(client) {
 			v = &Verifier{slots: v.slots, lanes: v.lanes, seed: NewVerifier().seed}
 		}
-		results, start := make(chan error, 100), time.Now()
+		results := make(chan error, 100)
+		start := time.Now()
 		for range cap(results) {
 			flooder = flooder.Next()
 			go func(from netip.Addr) { results <- v.Verify(t.Context(), l, from, "ann", "x") }(flooder)
 		}
 		synctest.Wait()
-		if expect(t, v, l, "ann:a", nil); time.Since(start) != 0 {
+		expect(t, v, l, "ann:a", nil)
+		if time.Since(start) != 0 {
 			t.Errorf("a proven password took %v", time.Since(start))
 		}
-		if expect(t, v, l, "bob:b", nil); time.Since(start) != 2*time.Second {
+		expect(t, v, l, "bob:b", nil)
+		if time.Since(start) != 2*time.Second {
 			t.Errorf("a first login took %v", time.Since(start))
 		}
 		hashed := 0

@@ -54,7 +54,8 @@ func (c *Conn) Splice(w Sink, writeTimeout time.Duration, gauge *tcp.Gauge) erro
 	piece.R = c.conn
 	progress := time.Now()
 	for now := progress; c.Left > 0; {
-		if piece.N = min(c.Left, splicePiece); gauge != nil {
+		piece.N = min(c.Left, splicePiece)
+		if gauge != nil {
 			room := gauge.Room()
 			if room < minSplice {
 				return nil
@@ -68,7 +69,8 @@ func (c *Conn) Splice(w Sink, writeTimeout time.Duration, gauge *tcp.Gauge) erro
 		w.SetWriteTimeout(wait + writeTimeout)
 		n, err := w.ReadFrom(piece)
 		start := now
-		c.Left, now = c.Left-n, time.Now()
+		c.Left = c.Left - n
+		now = time.Now()
 		if n > 0 {
 			progress = now
 		}

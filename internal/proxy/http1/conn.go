@@ -53,8 +53,12 @@ type Conn struct {
 
 // Begin starts a request. Reads end when ctx does, and a read or write fails after its timeout without progress.
 func (c *Conn) Begin(ctx context.Context, readTimeout, writeTimeout time.Duration) {
-	c.ctx, c.readTimeout, c.writeTimeout = ctx, readTimeout, writeTimeout
-	c.received, c.keepAlive, c.Body = false, 0, message.Body{Left: -1}
+	c.ctx = ctx
+	c.readTimeout = readTimeout
+	c.writeTimeout = writeTimeout
+	c.received = false
+	c.keepAlive = 0
+	c.Body = message.Body{Left: -1}
 }
 
 // Received reports whether any byte has arrived since Begin.
@@ -76,7 +80,8 @@ func (c *Conn) Ask(p []byte) {
 	if plain, ok := c.stream.(*tcp.Conn); ok && c.requests > 0 { // a new connection was not probed: its server may have spoken first
 		c.asked = time.Now()
 		_ = plain.SetReadDeadline(c.asked.Add(min(c.readTimeout, WatchAfter)))
-		if p = p[plain.Ask(p):]; len(p) == 0 {
+		p = p[plain.Ask(p):]
+		if len(p) == 0 {
 			return
 		}
 		c.asked = time.Time{}
@@ -102,7 +107,8 @@ func (c *Conn) Abort() {
 // Release ends the request. It keeps the connection for another one if the response was read to its end.
 func (c *Conn) Release() {
 	aborted := c.unwatch != nil && !c.unwatch()
-	c.ctx, c.unwatch = nil, nil
+	c.ctx = nil
+	c.unwatch = nil
 	if aborted || c.spoiled.Load() || !c.Ended() || c.keepAlive <= 0 || c.in.Buffered() > 0 {
 		c.socket.Close()
 		return
@@ -126,8 +132,10 @@ type source struct{ *Conn }
 
 func (s source) Read(p []byte) (int, error) {
 	c := s.Conn
-	now, armed := c.asked, !c.asked.IsZero()
-	if c.asked = (time.Time{}); !armed {
+	now := c.asked
+	armed := !c.asked.IsZero()
+	c.asked = (time.Time{})
+	if !armed {
 		now = time.Now()
 	}
 	since := now
@@ -155,7 +163,8 @@ func (s source) Read(p []byte) (int, error) {
 		if c.stalled.Load() && !c.received {
 			return 0, err
 		}
-		if now = time.Now(); uploading {
+		now = time.Now()
+		if uploading {
 			since = now
 		} else if now.Sub(since) >= c.readTimeout {
 			return 0, err

@@ -174,5 +174,6 @@ func (i *Idle) Close() {
 	if i.sweep != nil {
 		i.sweep.Stop()
 	}
-	i.conns, i.closed = nil, true
+	i.conns = nil
+	i.closed = true
 }

@@ -47,9 +47,11 @@ func (c *Conn) ReadResponse(method string, h *message.Header, text *message.Text
 	c.keepAlive = keepAlive(*h, http11, c.key.idleTime())
 	switch {
 	case status < 200:
-		c.keepAlive, length = 0, 0
+		c.keepAlive = 0
+		length = 0
 	case status == http.StatusNoContent && (length > 0 || chunked): // the server may send the body all the same
-		c.keepAlive, length = 0, 0
+		c.keepAlive = 0
+		length = 0
 	case method == http.MethodHead || !message.HasBody(status):
 		length = 0
 	case chunked:
@@ -73,7 +75,8 @@ func parseStatus(line string) (int, bool) {
 
 // framing returns how a body ends. The length is -1 if h states none.
 func framing(h *message.Header, http11 bool) (length int64, chunked bool, err error) {
-	switch chunked, err = h.Chunked(); {
+	chunked, err = h.Chunked()
+	switch {
 	case !chunked && err == nil:
 		length, err = h.Length()
 		return length, false, err

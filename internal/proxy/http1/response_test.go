@@ -37,7 +37,8 @@ type received struct {
 }
 
 func read(in io.Reader, method string) (*Conn, received, error) {
-	c, m := new(Idle).NewConn(Key{}, script{in: in}), received{}
+	c := new(Idle).NewConn(Key{}, script{in: in})
+	m := received{}
 	c.Begin(context.Background(), time.Minute, time.Minute)
 	var h message.Header
 	response, err := c.ReadResponse(method, &h, new(message.Text))
@@ -46,7 +47,9 @@ func read(in io.Reader, method string) (*Conn, received, error) {
 		return c, m, err
 	}
 	body, err := io.ReadAll(c)
-	m.Status, m.Body, m.Trailer = response.Status, string(body), c.Trailer().Map()
+	m.Status = response.Status
+	m.Body = string(body)
+	m.Trailer = c.Trailer().Map()
 	return c, m, err
 }
 

@@ -55,7 +55,8 @@ func (b *Body) Read(p []byte) (n int, err error) {
 	case b.Left > 0:
 		n, err = b.readData(p)
 	default:
-		if n, err = b.In.Read(p); err == io.EOF {
+		n, err = b.In.Read(p)
+		if err == io.EOF {
 			b.Left = 0
 		}
 	}
@@ -126,7 +127,9 @@ func (b *Body) readChunkLine() error {
 	if err != nil || !ended || b.next == endOfData || bytes.IndexByte(line, '\r') >= 0 || tooLong {
 		return malformed("bad line in a chunked body:", string(raw))
 	}
-	if b.Left, b.next = int64(size), endOfData; size == 0 {
+	b.Left = int64(size)
+	b.next = endOfData
+	if size == 0 {
 		b.next = trailerSection
 	}
 	return nil
@@ -145,7 +148,8 @@ func (b *Body) readTrailer() error {
 	var trailer Header
 	err := head.Fields(&trailer)
 	if err == nil {
-		b.next, b.trailer = nothing, trailer
+		b.next = nothing
+		b.trailer = trailer
 	}
 	return err
 }

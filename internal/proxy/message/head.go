@@ -83,7 +83,8 @@ func (r *Head) Fields(h *Header) error {
 		if err != nil || line == "" {
 			return err
 		}
-		if r.Lines--; r.Lines < 0 {
+		r.Lines--
+		if r.Lines < 0 {
 			return ErrTooLarge
 		}
 		if isBlank(line[0]) && len(*h) > 0 && (r.Lenient || Trim(line) != "") {
@@ -128,7 +129,8 @@ func (h *Header) Length() (int64, error) {
 	n, err := strconv.ParseUint(text, 10, 63)
 	repeated := false
 	for other := range (*h)[i+1:].Values("Content-Length") {
-		if repeated = true; other != text {
+		repeated = true
+		if other != text {
 			err = strconv.ErrSyntax
 		}
 	}

@@ -107,7 +107,8 @@ func (h Header) Tokens(name string) iter.Seq[string] {
 			for rest := h[i].Value; rest != ""; {
 				var token string
 				token, rest, _ = strings.Cut(rest, ",")
-				if token = Trim(token); token != "" && !yield(token) {
+				token = Trim(token)
+				if token != "" && !yield(token) {
 					return
 				}
 			}
@@ -140,7 +141,8 @@ func (h *Header) Set(name, value string) {
 	}
 	rest := (*h)[i+1:]
 	rest.Del(name)
-	(*h)[i].Value, *h = value, (*h)[:i+1+len(rest)]
+	(*h)[i].Value = value
+	*h = (*h)[:i+1+len(rest)]
 }
 
 // Del removes the fields with this name.
@@ -175,7 +177,8 @@ func (h *Header) Update(other Header) {
 // Reset removes all fields. It keeps their memory, unless that is unusually large.
 func (h *Header) Reset() {
 	clear(*h)
-	if *h = (*h)[:0]; cap(*h) > 128 {
+	*h = (*h)[:0]
+	if cap(*h) > 128 {
 		*h = nil
 	}
 }
@@ -186,7 +189,8 @@ func (h Header) Clone() Header {
 	for _, f := range h {
 		size += len(f.Name) + len(f.Value) + len(f.Spelling)
 	}
-	text, clone := Text{block: make([]byte, 0, size)}, make(Header, len(h))
+	text := Text{block: make([]byte, 0, size)}
+	clone := make(Header, len(h))
 	for i, f := range h {
 		clone[i] = Field{text.Concat(f.Name), text.Concat(f.Value), text.Concat(f.Spelling)}
 	}

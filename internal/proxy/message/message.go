@@ -95,7 +95,8 @@ var lastStamp atomic.Pointer[stamp]
 
 // Date returns the value of a Date header for now.
 func Date() string {
-	now, s := time.Now(), lastStamp.Load()
+	now := time.Now()
+	s := lastStamp.Load()
 	if s == nil || s.second != now.Unix() {
 		s = &stamp{now.Unix(), now.UTC().Format(http.TimeFormat)}
 		lastStamp.Store(s)

@@ -23,7 +23,8 @@ func TestNamesAndValuesAsNetHTTP(t *testing.T) {
 		if got := IsValue(s); got != httpguts.ValidHeaderFieldValue(s) {
 			t.Fatalf("IsValue(%q) is %v", s, got)
 		}
-		if got, ok := text.Canonical(s); ok != httpguts.ValidHeaderFieldName(s) || ok && got != textproto.CanonicalMIMEHeaderKey(s) {
+		got, ok := text.Canonical(s)
+		if ok != httpguts.ValidHeaderFieldName(s) || ok && got != textproto.CanonicalMIMEHeaderKey(s) {
 			t.Fatalf("Canonical(%q) is %q, %v", s, got, ok)
 		}
 		text.Reset()

@@ -18,7 +18,8 @@ type Text struct{ block []byte }
 // Reset ends the life of all strings. It wipes them, so one that was kept by mistake shows in any test.
 func (t *Text) Reset() {
 	clear(t.block)
-	if t.block = t.block[:0]; cap(t.block) > largestKept {
+	t.block = t.block[:0]
+	if cap(t.block) > largestKept {
 		t.block = nil
 	}
 }
@@ -66,9 +67,11 @@ var canonical = func() (table [2][256]byte) {
 	for c := range byte(0x7f) {
 		switch {
 		case 'a' <= c|0x20 && c|0x20 <= 'z':
-			table[0][c], table[1][c] = c|0x20, c&^0x20
+			table[0][c] = c | 0x20
+			table[1][c] = c &^ 0x20
 		case httpguts.IsTokenRune(rune(c)):
-			table[0][c], table[1][c] = c, c
+			table[0][c] = c
+			table[1][c] = c
 		}
 	}
 	return table
@@ -79,14 +82,17 @@ func (t *Text) Canonical(name string) (string, bool) {
 	if isCanonical(name) {
 		return name, name != ""
 	}
-	start, table := t.reserve(len(name)), &canonical[1]
+	start := t.reserve(len(name))
+	table := &canonical[1]
 	t.block = t.block[:start+len(name)]
 	out := t.block[start:]
 	for i := range out {
-		if out[i] = table[name[i]]; out[i] == 0 {
+		out[i] = table[name[i]]
+		if out[i] == 0 {
 			return "", false
 		}
-		if table = &canonical[0]; name[i] == '-' {
+		table = &canonical[0]
+		if name[i] == '-' {
 			table = &canonical[1]
 		}
 	}
@@ -100,7 +106,8 @@ func isCanonical(name string) bool {
 		if previous == '-' {
 			want = canonical[1][c]
 		}
-		if previous = c; want != c || c == 0 {
+		previous = c
+		if want != c || c == 0 {
 			return false
 		}
 	}

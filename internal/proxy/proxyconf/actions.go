@@ -35,13 +35,18 @@ func requestHeaders(a *model.Actions) *[]model.HeaderEdit  { return &a.RequestHe
 func responseHeaders(a *model.Actions) *[]model.HeaderEdit { return &a.ResponseHeaders }
 
 func headerRow(name string, op model.HeaderOp, help string, at func(*model.Actions) *[]model.HeaderEdit) keyword.Row[block] {
-	count, shown, usage := 2, "NAME TEMPLATE", `a name and a value; put " around a value with blanks`
+	count := 2
+	shown := "NAME TEMPLATE"
+	usage := `a name and a value; put " around a value with blanks`
 	if op == model.Remove {
-		count, shown, usage = 1, "NAME", "one name"
+		count = 1
+		shown = "NAME"
+		usage = "one name"
 	}
 	conditional := op != model.Remove && !strings.Contains(name, "request")
 	if conditional {
-		shown, help = shown+" [on_success]", help+". With `on_success`, only if the status is below 400"
+		shown = shown + " [on_success]"
+		help = help + ". With `on_success`, only if the status is below 400"
 	}
 	return keyword.Row[block]{Name: name, Values: shown, Help: help, Repeats: true, Read: func(b *block, l *line) error {
 		most := count
@@ -82,7 +87,8 @@ func readReplacePrefix(b *block, l *line) error {
 	if !strings.HasPrefix(words[0], "/") {
 		return fmt.Errorf("%q: expected a path that begins with /", words[0])
 	}
-	if to := words[1]; to != "" && to[0] != '/' || strings.ContainsFunc(to, func(c rune) bool { return c <= ' ' || c == 0x7f || c == '?' || c == '#' }) {
+	to := words[1]
+	if to != "" && to[0] != '/' || strings.ContainsFunc(to, func(c rune) bool { return c <= ' ' || c == 0x7f || c == '?' || c == '#' }) {
 		return fmt.Errorf("%q: expected a path that begins with /, escaped as in a URL", to)
 	}
 	b.Actions.ReplacePrefix = &model.Prefix{From: words[0], To: words[1], OneWay: most == 3}

@@ -51,7 +51,8 @@ func checkMediaType(text string) error {
 // claimAnswer records the line that says who answers. It fails if a line of another kind has said so.
 func (b *block) claimAnswer(l *line) error {
 	s := l.Statement()
-	if other := b.answer; other != nil && (other.Keyword() != s.Keyword() || s.Keyword() == "redirect" && !s.Conditional) {
+	other := b.answer
+	if other != nil && (other.Keyword() != s.Keyword() || s.Keyword() == "redirect" && !s.Conditional) {
 		return fmt.Errorf("%s at %s already answers these requests: remove one of them", other.Keyword(), route.Place(other.At, s.At))
 	}
 	b.answer = s
@@ -107,11 +108,13 @@ func readRedirect(b *block, l *line) error {
 	if b.site != nil && len(words) == 1 && isOrigin(strings.TrimSuffix(words[0], "/")) {
 		return b.site.setCanonical(strings.TrimSuffix(words[0], "/"))
 	}
-	r, rest := &model.Redirect{Status: 302}, words[1:]
+	r := &model.Redirect{Status: 302}
+	rest := words[1:]
 	if r.To, err = template(words[0]); err != nil {
 		return err
 	}
-	if first, _, _ := strings.Cut(words[0], "/"); words[0] == "" || first != "" && !strings.ContainsAny(first, ":{?") {
+	first, _, _ := strings.Cut(words[0], "/")
+	if words[0] == "" || first != "" && !strings.ContainsAny(first, ":{?") {
 		return fmt.Errorf("%q: expected a URL that begins with https://, http:// or /", words[0])
 	}
 	if len(rest) > 0 && rest[len(rest)-1] == "exact" {
@@ -143,18 +146,22 @@ func readAnswer(b *block, l *line) error {
 	if err != nil {
 		return err
 	}
-	a, rest := &model.Answer{}, words[1:]
+	a := &model.Answer{}
+	rest := words[1:]
 	if a.Status, err = number(words[0], 200, 599, "a status"); err != nil {
 		return err
 	}
 	if len(rest) > 1 && (rest[0] == "text" || rest[0] == "template") {
-		a.Text, a.Expand, rest = rest[1], rest[0] == "template", rest[2:]
+		a.Text = rest[1]
+		a.Expand = rest[0] == "template"
+		rest = rest[2:]
 	} else if len(rest) > 0 && strings.HasPrefix(rest[0], "/") {
 		a.File, _ = absolutePath(rest[0])
 		rest = rest[1:]
 	}
 	if len(rest) == 2 && rest[0] == "type" {
-		a.ContentType, rest = rest[1], nil
+		a.ContentType = rest[1]
+		rest = nil
 		if err := checkMediaType(a.ContentType); err != nil {
 			return err
 		}

@@ -39,7 +39,8 @@ func TestMistakesInAuthLogAndCache(t *testing.T) {
 		inUsers(strings.Repeat(`user a password "{PLAIN}s3cret";;`, 2)): "already has a user with this name",
 	} {
 		_, findings, err := Parse("f", text)
-		if got := fmt.Sprint(findings); err == nil || !strings.Contains(got, want) || strings.Contains(got, "s3cret") {
+		got := fmt.Sprint(findings)
+		if err == nil || !strings.Contains(got, want) || strings.Contains(got, "s3cret") {
 			t.Errorf("%s\ngot %s, want %s", text, got, want)
 		}
 	}
@@ -52,7 +53,8 @@ func TestGuardsAreDescribedWithoutHashes(t *testing.T) {
 		t.Fatal(findings, err)
 	}
 	g := &c.Sites[0].Guards
-	if got := fmt.Sprint(DescribeGuards(g)); got != "[basic_auth a /users]" || g.BasicAuth.Users[0].Hash != hash {
+	got := fmt.Sprint(DescribeGuards(g))
+	if got != "[basic_auth a /users]" || g.BasicAuth.Users[0].Hash != hash {
 		t.Errorf("got %s, and users %v", got, g.BasicAuth.Users)
 	}
 }

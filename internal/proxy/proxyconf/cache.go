@@ -38,7 +38,8 @@ func readCache(b *block, l *line) (err error) {
 	} else {
 		c.TTL, err = l.Duration()
 	}
-	if b.Actions.Cache = c; err != nil || !l.Statement().HasBlock {
+	b.Actions.Cache = c
+	if err != nil || !l.Statement().HasBlock {
 		return err
 	}
 	if c.Off {
@@ -94,7 +95,8 @@ func readStale(c *model.Cache, l *line) (err error) {
 	words := l.Statement().Values()
 	c.StaleUpdating = slices.Contains(words, "updating")
 	words = slices.DeleteFunc(slices.Clone(words), func(word string) bool { return word == "updating" })
-	if c.StaleOnError, c.StaleStatuses, err = timeAndStatuses(words, 400); err == nil && c.StaleOnError == 0 {
+	c.StaleOnError, c.StaleStatuses, err = timeAndStatuses(words, 400)
+	if err == nil && c.StaleOnError == 0 {
 		err = errors.New("expected a time above 0")
 	}
 	return err

@@ -40,7 +40,8 @@ func readDiscover(p *pool, l *line) error {
 
 // finishDiscover reads the pool's discover block, once the pool's defaults are known.
 func (f *file) finishDiscover(p *pool) {
-	d, before := p.discover, len(f.findings)
+	d := p.discover
+	before := len(f.findings)
 	var own []syntax.Statement
 	for _, s := range d.block.Block {
 		if s.Keyword() == "real_server" {

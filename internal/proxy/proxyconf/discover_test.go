@@ -14,7 +14,8 @@ func TestDiscover(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if d := c.Pools[0].Discover; d.Settings.Name != "web" || d.Server.Weight != 3 || d.Server.MaxConn != 4 || len(d.Server.Checks) != 1 {
+	d := c.Pools[0].Discover
+	if d.Settings.Name != "web" || d.Server.Weight != 3 || d.Server.MaxConn != 4 || len(d.Server.Checks) != 1 {
 		t.Errorf("got %+v", d)
 	}
 	for _, row := range []struct{ block, more, want string }{
@@ -26,7 +27,8 @@ func TestDiscover(t *testing.T) {
 		{network + file + "service 192.0.2.100 80\n" + checked, "", "conf:6: service: unknown keyword in discover"},
 		{network + file + checked, "quorum 50%", "conf:2: pool: expected weights for quorum"},
 	} {
-		if _, _, err := Parse("conf", parse(row.block, row.more)); err == nil || !strings.HasPrefix(err.Error(), row.want) || strings.Contains(err.Error(), "\n") {
+		_, _, err := Parse("conf", parse(row.block, row.more))
+		if err == nil || !strings.HasPrefix(err.Error(), row.want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("got %v, want only %q", err, row.want)
 		}
 	}

@@ -61,7 +61,8 @@ func stricterReading(l *line, list []netip.Prefix, denies bool) []netip.Prefix {
 			continue
 		}
 		l.Warn("%v counts as an exception, although ! begins a comment: list only the others, or begin the comment with #", p)
-		if list = without(list, p); len(list) == 0 { // an empty allow would admit all
+		list = without(list, p)
+		if len(list) == 0 { // an empty allow would admit all
 			list = []netip.Prefix{netip.PrefixFrom(netip.IPv4Unspecified(), 32)}
 		}
 	}
@@ -74,7 +75,8 @@ func stricterReading(l *line, list []netip.Prefix, denies bool) []netip.Prefix {
 // warnOfHostBits warns of a network whose length has lost a digit. People do write 192.0.2.7/24 on purpose, as "ip address" prints it.
 func warnOfHostBits(l *line) {
 	for _, word := range l.Statement().Values() {
-		if p, err := netip.ParsePrefix(word); err == nil && p != p.Masked() && p.Bits() < p.Addr().BitLen()/4 {
+		p, err := netip.ParsePrefix(word)
+		if err == nil && p != p.Masked() && p.Bits() < p.Addr().BitLen()/4 {
 			l.Warn("%v counts as all of %v: check its length", p, p.Masked())
 		}
 	}

@@ -21,7 +21,8 @@ func readErrorPage(b *block, l *line) (err error) {
 	words := l.Statement().Values()
 	words, page.Intercept = cutLastWord(words, "intercept")
 	if n := len(words); n > 2 && words[n-2] == "as" {
-		if page.Status = model.StatusOfTarget; words[n-1] != "target" {
+		page.Status = model.StatusOfTarget
+		if words[n-1] != "target" {
 			if page.Status, err = number(words[n-1], 200, 599, "a status"); err != nil {
 				return err
 			}
@@ -36,7 +37,8 @@ func readErrorPage(b *block, l *line) (err error) {
 	if end < 1 {
 		return errors.New("expected statuses and a file, such as 502 504 /etc/drover/sorry.html")
 	}
-	if page.Statuses, err = statuses(words[:end], 300); err == nil {
+	page.Statuses, err = statuses(words[:end], 300)
+	if err == nil {
 		err = readErrorSource(&page, words[end], words[end+1:])
 	}
 	b.Actions.ErrorPages = append(b.Actions.ErrorPages, page)

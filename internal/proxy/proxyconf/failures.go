@@ -93,7 +93,9 @@ func (p *printer) failures(pool, byDefault *model.Pool) {
 	p.list("retry_on", texts(pool.RetryOn)...)
 	p.list("retry_when", texts(pool.RetryWhen)...)
 	p.list("retry_methods", string(pool.RetryMethods))
-	if c, d := pool.Passive, NewPassive(); c != nil {
+	c := pool.Passive
+	d := NewPassive()
+	if c != nil {
 		p.lineOrBlock("passive_check", nil, func() {
 			p.number("failures", c.Failures, d.Failures)
 			p.duration("time", c.Time, d.Time)

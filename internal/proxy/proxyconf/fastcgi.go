@@ -23,7 +23,8 @@ var fastCGITable = strict(keyword.Table[model.FastCGI]{
 
 func beginFastCGI(b *block, l *line) (f *model.FastCGI, err error) {
 	f = &model.FastCGI{}
-	if b.Actions.FastCGI = f; l.HasValue() {
+	b.Actions.FastCGI = f
+	if l.HasValue() {
 		f.Root, err = l.Path()
 	}
 	return f, err
@@ -91,8 +92,11 @@ func (f *file) addPHPPool(name string, s model.Server) error {
 		return fmt.Errorf("its pool %s is already defined at %s: define another pool, and name it here", name, route.Place(other, s.At))
 	}
 	p := NewPool(name)
-	p.At, p.Protocol, p.Servers = s.At, model.FCGI, []model.Server{s}
-	f.pools[name], f.Pools = s.At, append(f.Pools, p)
+	p.At = s.At
+	p.Protocol = model.FCGI
+	p.Servers = []model.Server{s}
+	f.pools[name] = s.At
+	f.Pools = append(f.Pools, p)
 	return nil
 }
 
@@ -100,9 +104,11 @@ func (f *file) addPHPPool(name string, s model.Server) error {
 func (f *file) checkScripts(table *route.Table) {
 	pools := route.FastCGIPools(f.Config)
 	for _, a := range table.Actions() {
-		at, word := a.Site.At, "site"
+		at := a.Site.At
+		word := "site"
 		if a.Rule != nil {
-			at, word = a.Rule.At, keywordOf(a.Rule)
+			at = a.Rule.At
+			word = keywordOf(a.Rule)
 		}
 		if a.Files != nil && a.Files.PHP != "" && !pools[a.Files.PHP] {
 			f.errorf(at, word, "php needs protocol fastcgi in the pool %s", a.Files.PHP)

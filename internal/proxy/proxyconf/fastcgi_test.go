@@ -18,8 +18,10 @@ func TestPHPDefinesAPool(t *testing.T) {
 		t.Fatal(findings, err)
 	}
 	want := NewPool("php:run-php-php8.2-fpm.sock")
-	want.Protocol, want.Servers = model.FCGI, []model.Server{{Socket: "/run/php/php8.2-fpm.sock", Weight: 1}}
-	if diff := cmp.Diff([]model.Pool{want}, c.Pools, sameMeaning); diff != "" || c.Sites[1].Default.Files.PHP != want.Name {
+	want.Protocol = model.FCGI
+	want.Servers = []model.Server{{Socket: "/run/php/php8.2-fpm.sock", Weight: 1}}
+	diff := cmp.Diff([]model.Pool{want}, c.Pools, sameMeaning)
+	if diff != "" || c.Sites[1].Default.Files.PHP != want.Name {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	again, _, err := Parse("f", written(t, c))

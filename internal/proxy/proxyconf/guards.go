@@ -26,7 +26,8 @@ var errTwice = errors.New("the block already has one: remove one of them")
 
 func readLimit(b *block, l *line) (err error) {
 	const usage = "a rate such as 5/s or 100/10min, and optionally burst NUMBER"
-	words, limit := l.Statement().Values(), &model.Limit{}
+	words := l.Statement().Values()
+	limit := &model.Limit{}
 	if n := len(words); n > 2 && words[n-2] == "zone" {
 		words, limit.Zone = words[:n-2], words[n-1]
 	}
@@ -41,7 +42,8 @@ func readLimit(b *block, l *line) (err error) {
 		period = "1" + period
 	}
 	limit.Per, _ = units.ParseDuration(period)
-	if limit.Requests, err = number(count, 1, 1<<30, ""); err != nil || limit.Per == 0 {
+	limit.Requests, err = number(count, 1, 1<<30, "")
+	if err != nil || limit.Per == 0 {
 		return fmt.Errorf("%q: expected %s", words[0], usage)
 	}
 	if len(words) == 3 {
@@ -55,7 +57,8 @@ func readMaxBody(b *block, l *line) (err error) {
 	if b.Guards.MaxBody != 0 {
 		return errTwice
 	}
-	if b.Guards.MaxBody, err = l.Size(); err == nil && b.Guards.MaxBody == 0 {
+	b.Guards.MaxBody, err = l.Size()
+	if err == nil && b.Guards.MaxBody == 0 {
 		err = errors.New("expected a size above 0; without the line there is no limit")
 	}
 	return err

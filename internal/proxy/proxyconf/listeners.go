@@ -22,7 +22,8 @@ func siteAddress(word string) (string, error) {
 	if !ok || path != "" && strings.Trim(path, "0123456789") == "" { // a port of the host "unix"
 		return listenAddress(word)
 	}
-	if path = filepath.Clean(path); !filepath.IsAbs(path) || path == "/" || len(path) > maxSocketPath || strings.Contains(path, "\x00") {
+	path = filepath.Clean(path)
+	if !filepath.IsAbs(path) || path == "/" || len(path) > maxSocketPath || strings.Contains(path, "\x00") {
 		return "", fmt.Errorf("%q: expected unix: and a file name that begins with /, of at most %d bytes", word, maxSocketPath)
 	}
 	return "unix:" + path, nil
@@ -40,8 +41,11 @@ type addressUse struct {
 // add enters a site. It returns an error if that disagrees with the earlier ones. The name in a ClientHello tells a TCP site's
 // connections from the others, so each TCP site decides for itself whether TLS ends here.
 func (u *addressUse) add(s *model.Site, l model.Listener) error {
-	u.TLS, u.certificate = u.TLS || l.TLS, u.certificate || len(s.Certificates) > 0
-	u.tcp, u.https, u.http = u.tcp || s.TCP, u.https || !s.TCP && l.TLS, u.http || !s.TCP && !l.TLS
+	u.TLS = u.TLS || l.TLS
+	u.certificate = u.certificate || len(s.Certificates) > 0
+	u.tcp = u.tcp || s.TCP
+	u.https = u.https || !s.TCP && l.TLS
+	u.http = u.http || !s.TCP && !l.TLS
 	switch first := route.Place(u.at, s.At); {
 	case u.http && u.https || !slices.Equal(u.AcceptProxy, l.AcceptProxy):
 		return fmt.Errorf("tls and accept_proxy must be as in the site at %s", first)
@@ -60,7 +64,8 @@ func (f *file) checkListeners() {
 		for _, l := range s.Listen {
 			if byAddress[l.Address] == nil {
 				first := &addressUse{Listener: l, at: s.At}
-				byAddress[l.Address], all = first, append(all, first)
+				byAddress[l.Address] = first
+				all = append(all, first)
 			}
 			u := *byAddress[l.Address] // a copy, so that one site's mistake is not blamed on the next ones too
 			if err := u.add(s, l); err != nil {

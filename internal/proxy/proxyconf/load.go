@@ -35,7 +35,10 @@ func Load(file string, o syntax.Options) (*model.Config, []syntax.Finding, error
 	findings = slices.DeleteFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Note })
 	for i := range findings { // the director tolerates a missing include or quotation mark, but it may hide a guard
 		if f := &findings[i]; !f.Advice || f.Misread {
-			f.Severity, f.Advice, f.Missing, f.Reason = syntax.Error, false, false, withoutOutcome(f.Reason)
+			f.Severity = syntax.Error
+			f.Advice = false
+			f.Missing = false
+			f.Reason = withoutOutcome(f.Reason)
 		}
 	}
 	c, more := build(part.Blocks)
@@ -122,7 +125,8 @@ func build(blocks []syntax.Statement) (*model.Config, []syntax.Finding) {
 	f := &file{Config: NewConfig(), pools: map[string]syntax.Position{}}
 	findings := fileTable().Read(f, withEscapes(blocks))
 	f.checkPoolUses()
-	if findings = append(findings, f.findings...); !hasErrors(findings) {
+	findings = append(findings, f.findings...)
+	if !hasErrors(findings) {
 		f.findings = nil
 		f.checkWhole()
 		findings = append(findings, f.findings...)

@@ -29,7 +29,8 @@ func readAccessLog(c *model.Config, l *line) (err error) {
 	if len(words) == 0 || len(words) > 2 || words[len(words)-1] == "format" {
 		return errors.New(`expected a file or -, and optionally json and format TEMPLATE; put " around the template`)
 	}
-	if log.Path = words[0]; len(words) == 2 {
+	log.Path = words[0]
+	if len(words) == 2 {
 		log.JSON, err = choice(words[1], []string{"combined", "json"}, map[string]bool{"combined": false, "json": true})
 	}
 	if err == nil && log.Path != "-" {

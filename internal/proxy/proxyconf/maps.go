@@ -73,7 +73,8 @@ func readNetworkCase(m *model.Map, l *line) error {
 		return err
 	}
 	var c model.Case
-	if c.Networks, err = networks(words[:len(words)-1]); err == nil {
+	c.Networks, err = networks(words[:len(words)-1])
+	if err == nil {
 		c.Value, err = template(words[len(words)-1])
 	}
 	m.Cases = append(m.Cases, c)

@@ -38,13 +38,15 @@ func readPool(f *file, l *line) error {
 	if other, ok := f.pools[name]; ok {
 		return fmt.Errorf("%s is already defined at %s", name, route.Place(other, at))
 	}
-	if f.pools[name] = at; !l.Statement().HasBlock {
+	f.pools[name] = at
+	if !l.Statement().HasBlock {
 		return errNoBlock
 	}
 	p := &pool{Pool: NewPool(name), quorum: amount{n: 1}}
 	p.At = at
 	ok := keyword.ReadBlock(l, poolTable, p)
-	if f.finishServers(p); !ok {
+	f.finishServers(p)
+	if !ok {
 		return nil
 	}
 	err = p.finish()
@@ -62,7 +64,8 @@ func (p *pool) finish() error {
 	for _, s := range p.Servers {
 		total += s.Weight
 	}
-	p.Quorum, p.Hysteresis = max(1, p.quorum.of(total)), p.hysteresis.of(total)
+	p.Quorum = max(1, p.quorum.of(total))
+	p.Hysteresis = p.hysteresis.of(total)
 	switch {
 	case p.Discover != nil && (p.quorum.percent || p.hysteresis.percent):
 		return errors.New("expected weights for quorum and hysteresis, not percentages: with discover, the sum of all weights changes")
@@ -131,7 +134,8 @@ var poolTable = strict(slices.Concat(keyword.Table[pool]{
 			return p.TLS, noValues(l)
 		}, nil),
 	{Name: "send_proxy", Values: "[1|2]", Help: "Begins each connection with a PROXY protocol header of this version. Default: 1", Read: func(p *pool, l *line) (err error) {
-		if p.SendProxy = 1; l.HasValue() {
+		p.SendProxy = 1
+		if l.HasValue() {
 			p.SendProxy, err = l.Number(1, 2)
 		}
 		return err
@@ -166,7 +170,8 @@ func readScheduler(p *pool, l *line) error {
 		return err
 	}
 	p.Scheduler, err = choice(name, schedulerNames, schedulers)
-	switch p.impliedHash = (model.HashKey{}); {
+	p.impliedHash = (model.HashKey{})
+	switch {
 	case name == "dh":
 		p.impliedHash.On = model.Path
 	case p.Scheduler == model.ConsistentHash:
@@ -193,7 +198,8 @@ func readHashKey(p *pool, l *line) error {
 	if !named {
 		return nil
 	}
-	if p.HashOn.Name = words[1]; p.HashOn.On == model.Value {
+	p.HashOn.Name = words[1]
+	if p.HashOn.On == model.Value {
 		_, err = template(words[1])
 		return err
 	}
@@ -222,7 +228,8 @@ func amountFrom(least int) func(*line) (amount, error) {
 		if err != nil {
 			return a, err
 		}
-		if word, a.percent = strings.CutSuffix(word, "%"); a.percent {
+		word, a.percent = strings.CutSuffix(word, "%")
+		if a.percent {
 			a.n, err = number(word, least, 100, "a percentage")
 		} else {
 			a.n, err = number(word, least, math.MaxInt32, "a weight")
@@ -233,7 +240,8 @@ func amountFrom(least int) func(*line) (amount, error) {
 
 // readConnectTimeout stores the timeout for requests, and passes it on to the checks in their own unit.
 func readConnectTimeout(p *pool, l *line) (err error) {
-	if p.ConnectTimeout, err = timeout(l); err == nil {
+	p.ConnectTimeout, err = timeout(l)
+	if err == nil {
 		s := *l.Statement()
 		s.Words = []string{s.Keyword(), seconds(p.ConnectTimeout)}
 		p.checks = append(p.checks, s)

@@ -36,7 +36,8 @@ func TestPoolRefusals(t *testing.T) {
 		"passive_check { time 25h }":   "expected at most 1d",
 		"passive_check { status 200 }": "expected a status from 400",
 	} {
-		if _, _, err := Parse("f", inPool(lines)); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+		_, _, err := Parse("f", inPool(lines))
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", lines, err, want)
 		}
 	}

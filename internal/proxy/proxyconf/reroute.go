@@ -52,7 +52,8 @@ func pathTemplate(word string) (model.Template, error) {
 func target(words []string) (t *model.Target, err error) {
 	t = &model.Target{}
 	if n := len(words); n > 0 && len(words[n-1]) > 1 && words[n-1][0] == '@' {
-		t.Label, words = words[n-1][1:], words[:n-1]
+		t.Label = words[n-1][1:]
+		words = words[:n-1]
 	}
 	if len(words) > 1 || len(words) == 0 && t.Label == "" {
 		return nil, errors.New("expected a path, a @LABEL, or both")
@@ -71,7 +72,8 @@ func targetWords(t *model.Target) []string {
 }
 
 func readTryFiles(b *block, l *line) (err error) {
-	t, words := &model.TryFiles{Status: 404}, l.Statement().Values()
+	t := &model.TryFiles{Status: 404}
+	words := l.Statement().Values()
 	if i := slices.Index(words, "else"); i >= 0 {
 		if rest := words[i+1:]; len(rest) == 1 && strings.Trim(rest[0], "0123456789") == "" {
 			t.Status, err = number(rest[0], 200, 599, "a status")

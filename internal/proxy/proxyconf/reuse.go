@@ -12,7 +12,8 @@ import (
 var reuseRow = keyword.OptionalBlock("reuse", "off|{ ... }", "How connections to the servers are kept for later requests. With `off`, each request has its own", reuseTable,
 	func(p *pool, l *line) (*model.Reuse, error) {
 		on, err := l.Switch()
-		if p.Reuse.Off = !on; err != nil || l.HasValue() == l.Statement().HasBlock {
+		p.Reuse.Off = !on
+		if err != nil || l.HasValue() == l.Statement().HasBlock {
 			return nil, errors.New("expected off, or a block { ... }")
 		}
 		return &p.Reuse, nil

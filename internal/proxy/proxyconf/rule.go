@@ -111,7 +111,8 @@ func readModifiers(c *model.Condition, words []string) (rest []string, err error
 		case len(rest) > 0 && !afterName:
 			return nil, fmt.Errorf("%q: write it before the values, or after -- if it is a value", word)
 		default:
-			c.Not, c.IgnoreCase = c.Not != (word == "not"), c.IgnoreCase || word == "ignore_case"
+			c.Not = c.Not != (word == "not")
+			c.IgnoreCase = c.IgnoreCase || word == "ignore_case"
 		}
 	}
 	return rest, nil
@@ -135,16 +136,19 @@ func parseCondition(keyword string, words []string) (c model.Condition, err erro
 		c.Patterns, err = hostPatterns(words)
 		return c, err
 	case model.Value:
-		c.Name, words = words[0], words[1:]
+		c.Name = words[0]
+		words = words[1:]
 		if _, err := template(c.Name); err != nil {
 			return c, err
 		} else if !strings.Contains(c.Name, "{") || c.Regex && len(words) == 0 {
 			return c, errors.New(`expected a template with a variable, such as "{query.page}", and then what to match`)
 		}
 	case model.Header, model.Cookie:
-		c.Name, words = words[0], words[1:]
+		c.Name = words[0]
+		words = words[1:]
 		if name, value, ok := strings.Cut(c.Name, "="); ok {
-			c.Name, words = name, append([]string{value}, words...)
+			c.Name = name
+			words = append([]string{value}, words...)
 		}
 		if err := token(c.Name, strings.TrimPrefix(string(on), "when_")); err != nil {
 			return c, err

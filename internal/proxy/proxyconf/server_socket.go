@@ -21,13 +21,15 @@ func isSocket(word string) bool {
 
 // socketServer parses unix:PATH.
 func socketServer(l *line) (model.Server, error) {
-	s, words := NewServer("", 0), l.Statement().Values()
+	s := NewServer("", 0)
+	words := l.Statement().Values()
 	path, ok := strings.CutPrefix(words[0], model.UnixPrefix)
 	path, err := absolutePath(path)
 	if !ok || err != nil || len(words) > 1 || len(path) > maxServerSocket || strings.ContainsFunc(path, unicode.IsControl) {
 		return s, fmt.Errorf("%q: expected unix:/PATH, with at most %d bytes and no port", words[0], maxServerSocket)
 	}
-	s.At, s.Socket = l.Statement().At, path
+	s.At = l.Statement().At
+	s.Socket = path
 	return s, nil
 }
 

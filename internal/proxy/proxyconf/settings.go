@@ -17,7 +17,8 @@ func readSettings(f *file, l *line) error {
 	if l.HasValue() || !l.Statement().HasBlock {
 		return errors.New("expected only a block { ... } after it")
 	}
-	if p := &f.Peers; keyword.ReadBlock(l, settingsTable, f.Config) && p.Listen.IsValid() != (len(p.Nodes) > 0) {
+	p := &f.Peers
+	if keyword.ReadBlock(l, settingsTable, f.Config) && p.Listen.IsValid() != (len(p.Nodes) > 0) {
 		return errors.New("peers: expected both listen and node")
 	}
 	return nil

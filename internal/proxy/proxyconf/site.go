@@ -62,7 +62,8 @@ func readSite(f *file, l *line) error {
 	if s.TCP {
 		f.checkTCP(l, &s.Site)
 	}
-	s.Guards, s.Default = b.Guards, b.Actions
+	s.Guards = b.Guards
+	s.Default = b.Actions
 	for _, inner := range b.blocks {
 		s.Rules = inner.appendRules(s.Rules, model.Rule{})
 	}
@@ -91,7 +92,8 @@ func hostPatterns(words []string) (patterns []string, err error) {
 			patterns = append(patterns, a.String())
 			continue
 		}
-		if _, bad := glob.Parse(name); bad != nil || name == "" || name[0] == '.' || strings.Trim(name, `abcdefghijklmnopqrstuvwxyz0123456789-_.*?[]!^\`) != "" {
+		_, bad := glob.Parse(name)
+		if bad != nil || name == "" || name[0] == '.' || strings.Trim(name, `abcdefghijklmnopqrstuvwxyz0123456789-_.*?[]!^\`) != "" {
 			return nil, fmt.Errorf("%q: expected a host name or a pattern such as *.example.com, without scheme or port", word)
 		}
 		patterns = append(patterns, name)
@@ -109,13 +111,15 @@ func readListen(b *block, l *line) error {
 	if listener.Address, err = siteAddress(words[0]); err != nil {
 		return err
 	}
-	s, rest := b.site, words[1:]
+	s := b.site
+	rest := words[1:]
 	if slices.ContainsFunc(s.Listen, func(other model.Listener) bool { return other.Address == listener.Address }) {
 		return errors.New("the site already has this address")
 	}
 	decided := len(rest) > 0 && (rest[0] == "tls" || rest[0] == "plain")
 	if decided {
-		listener.TLS, rest = rest[0] == "tls", rest[1:]
+		listener.TLS = rest[0] == "tls"
+		rest = rest[1:]
 	}
 	if len(rest) > 0 && rest[0] != "accept_proxy" {
 		return fmt.Errorf("%q: expected %s", rest[0], usage)

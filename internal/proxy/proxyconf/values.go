@@ -136,7 +136,8 @@ func networksRow[T any](name, help string, at func(*T) *[]netip.Prefix) keyword.
 func listenAddress(word string) (string, error) {
 	host, port, err := net.SplitHostPort(word)
 	if err != nil {
-		host, port = "", word
+		host = ""
+		port = word
 	}
 	n, err := strconv.ParseUint(port, 10, 16)
 	if a, bad := netip.ParseAddr(host); bad == nil {

@@ -12,13 +12,15 @@ import (
 )
 
 func (f *file) checkPoolUses() {
-	names, unknown := slices.Sorted(maps.Keys(f.pools)), 0
+	names := slices.Sorted(maps.Keys(f.pools))
+	unknown := 0
 	for _, use := range f.poolUses {
 		if _, ok := f.pools[use.name]; ok {
 			continue
 		}
 		f.errorf(use.at, "pool", "%q: no such pool is defined", use.name)
-		if unknown++; unknown <= 20 { // a suggestion costs a pass over all names
+		unknown++
+		if unknown <= 20 { // a suggestion costs a pass over all names
 			f.findings[len(f.findings)-1].Suggestion = syntax.Nearest(use.name, names)
 		}
 	}

@@ -43,7 +43,8 @@ func splitWords(text string) (words []string) {
 			value, size = unescape(text, open)
 			word.WriteString(value)
 		case open == 0 && (c == '"' || c == '\''):
-			open, begun = c, true
+			open = c
+			begun = true
 		case open != 0 && c == open:
 			open = 0
 		case open == 0 && unicode.IsSpace(c):

@@ -93,14 +93,16 @@ func (p *printer) block(keyword string, values []string, fill func()) bool {
 
 // optionalBlock adds a block, unless it is empty.
 func (p *printer) optionalBlock(keyword string, fill func()) {
-	if before := len(p.out); !p.block(keyword, nil, fill) {
+	before := len(p.out)
+	if !p.block(keyword, nil, fill) {
 		p.out = p.out[:before]
 	}
 }
 
 // lineOrBlock adds a block, or only its first line if it is empty.
 func (p *printer) lineOrBlock(keyword string, values []string, fill func()) {
-	if before := len(p.out); !p.block(keyword, values, fill) {
+	before := len(p.out)
+	if !p.block(keyword, values, fill) {
 		p.out = p.out[:before]
 		p.line(keyword, values...)
 	}
@@ -166,7 +168,8 @@ func seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), '
 func FormatSize(n int64) string {
 	units := []string{"", "K", "M", "G", "T"}
 	for n != 0 && n%1024 == 0 && len(units) > 1 {
-		n, units = n/1024, units[1:]
+		n = n / 1024
+		units = units[1:]
 	}
 	return fmt.Sprint(n, units[0])
 }

@@ -95,9 +95,12 @@ func textStaysText(t *rapid.T) {
 	check.Delay = time.Duration(rapid.IntRange(1, 1e6).Draw(t, "delay")) * time.Millisecond
 	check.HTTP.URLs[0].Path = "/" + strings.Map(func(c rune) rune { return min(c, '~') }, draw())
 	server.Checks = []checker.Check{check}
-	c, pool := NewConfig(), NewPool("p")
-	pool.Servers, pool.SorryPage = []model.Server{server}, "/x"+draw()
-	c.Pools, c.CacheSize = []model.Pool{pool}, rapid.Int64Min(0).Draw(t, "size")
+	c := NewConfig()
+	pool := NewPool("p")
+	pool.Servers = []model.Server{server}
+	pool.SorryPage = "/x" + draw()
+	c.Pools = []model.Pool{pool}
+	c.CacheSize = rapid.Int64Min(0).Draw(t, "size")
 	c.Sites = []model.Site{{Hosts: []string{"*"}, Listen: []model.Listener{{Address: ":80"}}, Rules: []model.Rule{{
 		When: []model.Condition{
 			{On: model.Path, Patterns: []string{"/" + route.QuoteGlob(draw())}},

@@ -51,7 +51,11 @@ type Edit struct {
 func Merge(site, rule model.Actions) model.Actions {
 	a := rule
 	if !rule.Answers() {
-		a.Pool, a.Redirect, a.Answer, a.Files, a.Reroute = site.Pool, site.Redirect, site.Answer, site.Files, site.Reroute
+		a.Pool = site.Pool
+		a.Redirect = site.Redirect
+		a.Answer = site.Answer
+		a.Files = site.Files
+		a.Reroute = site.Reroute
 		a.TryFiles = cmp.Or(rule.TryFiles, site.TryFiles)
 	}
 	if rule.Redirect == nil && rule.Answer == nil && rule.Reroute == nil {
@@ -68,7 +72,8 @@ func Merge(site, rule model.Actions) model.Actions {
 	a.FastCGI = cmp.Or(rule.FastCGI, site.FastCGI)
 	a.Charset = cmp.Or(rule.Charset, site.Charset)
 	a.Compress = cmp.Or(rule.Compress, site.Compress)
-	if a.Cache = cmp.Or(rule.Cache, site.Cache); a.Cache != nil && a.Cache.Off {
+	a.Cache = cmp.Or(rule.Cache, site.Cache)
+	if a.Cache != nil && a.Cache.Off {
 		a.Cache = nil
 	}
 	return a
@@ -79,7 +84,8 @@ func (t *Table) compileActions(s *Site, r *model.Rule, own model.Actions) (a *Ac
 	t.actions = append(t.actions, a)
 	a.foldsPath = r != nil && slices.ContainsFunc(r.When, func(c model.Condition) bool { return c.On == model.Path && c.IgnoreCase })
 	if a.Cache != nil {
-		if a.Key = fmt.Sprint(s.Name, " ", a.Pool, " ", *a.Cache); r != nil {
+		a.Key = fmt.Sprint(s.Name, " ", a.Pool, " ", *a.Cache)
+		if r != nil {
 			a.Key += " " + Describe(r.When)
 		}
 	}

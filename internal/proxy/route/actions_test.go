@@ -13,7 +13,8 @@ func TestRedirectStaysOnTheSite(t *testing.T) {
 		{"the root", "{path}", "/", "/"},
 		{"a host that the configuration names", "//example.net{path}", "/a", "//example.net/a"},
 	} {
-		table, r := compile(t, model.Site{Default: model.Actions{Redirect: &model.Redirect{To: model.Template(c.to)}}}), get(c.uri)
+		table := compile(t, model.Site{Default: model.Actions{Redirect: &model.Redirect{To: model.Template(c.to)}}})
+		r := get(c.uri)
 		if got := table.Lookup(r).Actions.RedirectTo.Expand(r); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.name, got, c.want)
 		}

@@ -29,7 +29,8 @@ func (t *Table) Bypasses() (found []Bypass) {
 				continue
 			}
 			for _, p := range r.when[0].patterns {
-				if tests[a.Site]++; tests[a.Site] > mostBypassTests {
+				tests[a.Site]++
+				if tests[a.Site] > mostBypassTests {
 					break
 				}
 				if other := a.secondPath(p.text); other != "" {
@@ -46,7 +47,8 @@ func (t *Table) Bypasses() (found []Bypass) {
 func (a *Actions) secondPath(guarded string) string {
 	v := view{Request: &Request{Method: "GET", Scheme: "http", Path: guarded}, host: a.Site.Name, path: guarded}
 	if c := a.Site.canonical; c != nil {
-		v.Scheme, v.host = c.scheme, c.host
+		v.Scheme = c.scheme
+		v.host = c.host
 	}
 	first := a.Site.choose(&v)
 	name, ok := strings.CutPrefix(first.origin()+first.ServerPath(v.Request), a.origin()+"/")

@@ -19,7 +19,8 @@ type templates struct {
 func (c *templates) text(text model.Template) Template {
 	t, err := ParseTemplate(text)
 	for _, p := range t.parts {
-		if c.table.variables[p.variable] = true; p.variable == "map" && c.site.maps[p.text] == nil {
+		c.table.variables[p.variable] = true
+		if p.variable == "map" && c.site.maps[p.text] == nil {
 			err = fmt.Errorf("{map.%s}: the site has no such map; a map can use only those above it", p.text)
 		}
 	}
@@ -62,8 +63,10 @@ func (c *templates) edits(list []model.HeaderEdit) (edits []Edit) {
 
 // compile fills in the templates of a.
 func (c *templates) compile(a *Actions) {
-	a.RewriteTo, a.RerouteTo = c.uri(a.Rewrite), c.target(a.Reroute)
-	a.RequestEdits, a.ResponseEdits = c.edits(a.RequestHeaders), c.edits(a.ResponseHeaders)
+	a.RewriteTo = c.uri(a.Rewrite)
+	a.RerouteTo = c.target(a.Reroute)
+	a.RequestEdits = c.edits(a.RequestHeaders)
+	a.ResponseEdits = c.edits(a.ResponseHeaders)
 	if a.Files != nil {
 		a.NoIndexTo = c.uri(a.Files.NoIndex)
 	}
@@ -72,7 +75,8 @@ func (c *templates) compile(a *Actions) {
 	}
 	if a.Answer != nil && a.Answer.Expand {
 		a.AnswerText = c.text(model.Template(a.Answer.Text))
-		if media := strings.ToLower(a.Answer.ContentType); strings.Contains(media, "html") || strings.Contains(media, "xml") {
+		media := strings.ToLower(a.Answer.ContentType)
+		if strings.Contains(media, "html") || strings.Contains(media, "xml") {
 			a.AnswerText.context = inHTML
 		}
 	}
@@ -92,12 +96,16 @@ func (c *templates) compile(a *Actions) {
 		}
 	}
 	if a.Cache != nil {
-		a.CacheKey, a.CacheBypass, a.CacheNoStore = c.text(a.Cache.Key), c.texts(a.Cache.Bypass), c.texts(a.Cache.NoStore)
+		a.CacheKey = c.text(a.Cache.Key)
+		a.CacheBypass = c.texts(a.Cache.Bypass)
+		a.CacheNoStore = c.texts(a.Cache.NoStore)
 	}
 }
 
 func (c *templates) tryFiles(a *Actions) {
-	a.tried, a.TriedElse, a.TriedRoot = c.texts(a.TryFiles.Names), c.target(a.TryFiles.Else), a.TryFiles.Root
+	a.tried = c.texts(a.TryFiles.Names)
+	a.TriedElse = c.target(a.TryFiles.Else)
+	a.TriedRoot = a.TryFiles.Root
 	for _, t := range a.tried {
 		for i := range t.parts {
 			if t.parts[i].variable == "path" { // a file's name has no escapes

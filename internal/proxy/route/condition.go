@@ -36,7 +36,8 @@ func (t *Table) compileConditions(s *Site, list []model.Condition) ([]condition,
 			c.networks = networkSet(from.Networks)
 		case model.Value:
 			compiler := templates{table: t, site: s}
-			if c.value = compiler.text(model.Template(from.Name)); compiler.err != nil {
+			c.value = compiler.text(model.Template(from.Name))
+			if compiler.err != nil {
 				return nil, compiler.err
 			} else if c.value.Uses("group") {
 				return nil, fmt.Errorf("%q: a condition can't use the groups {1} to {9}", from.Name)

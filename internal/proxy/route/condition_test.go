@@ -15,7 +15,9 @@ func TestConditions(t *testing.T) {
 	}
 	not := func(c model.Condition) model.Condition { c.Not = true; return c }
 	folded := func(c model.Condition) model.Condition { c.IgnoreCase = true; return c }
-	cookie, header, admin := on(model.Cookie, "a", "b c"), on(model.Header, "x-a", "1"), on(model.Path, "", "/admin/*")
+	cookie := on(model.Cookie, "a", "b c")
+	header := on(model.Header, "x-a", "1")
+	admin := on(model.Path, "", "/admin/*")
 	for _, c := range []struct {
 		name    string
 		when    model.Condition

@@ -16,7 +16,8 @@ func (r *Request) Credentials() (name, password string, ok bool) {
 		return "", "", false
 	}
 	pair, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(strings.TrimSpace(encoded), "="))
-	if name, password, ok = strings.Cut(string(pair), ":"); !ok || err != nil {
+	name, password, ok = strings.Cut(string(pair), ":")
+	if !ok || err != nil {
 		return "", "", false
 	}
 	return name, password, true

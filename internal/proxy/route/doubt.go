@@ -23,7 +23,8 @@ func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
 	if c.Regex || c.On == model.Value || c.On == model.Label {
 		return c, nil
 	}
-	meant, words := c, c.Patterns
+	meant = c
+	words := c.Patterns
 	if strings.EqualFold(c.Name, "not") && len(words) > 0 {
 		meant.Name, words = words[0], slices.Concat([]string{c.Name}, words[1:])
 	}
@@ -33,15 +34,21 @@ func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
 		patterns, reason := respell(&meant, word)
 		switch lower := strings.ToLower(word); {
 		case lower == "not" && (word != lower || c.On == model.Host): // hosts come in lower case
-			patterns, reason, meant.Not = nil, `it counts as a value: write "not" in lower case`, !meant.Not
+			patterns = nil
+			reason = `it counts as a value: write "not" in lower case`
+			meant.Not = !meant.Not
 		case i == len(words)-1:
 		case english.TypoDistance(lower, "ignore_case") <= 1 && word != "ignore_case", word == "-i", lower == "nocase":
-			patterns, reason, meant.IgnoreCase = nil, `it counts as a value: write "ignore_case"`, true
+			patterns = nil
+			reason = `it counts as a value: write "ignore_case"`
+			meant.IgnoreCase = true
 		case word == "~", word == "~*":
-			reason, meant.IgnoreCase = notRegexp, meant.IgnoreCase || word == "~*"
+			reason = notRegexp
+			meant.IgnoreCase = meant.IgnoreCase || word == "~*"
 			patterns = globsOf(words[i+1])
 		}
-		if meant.Patterns = append(meant.Patterns, patterns...); reason != "" {
+		meant.Patterns = append(meant.Patterns, patterns...)
+		if reason != "" {
 			reasons = append(reasons, label(meant, word)+": "+reason)
 		}
 	}
@@ -55,9 +62,11 @@ func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
 func withNetmasks(list []netip.Prefix) (meant []netip.Prefix, reasons []string) {
 	meant = slices.Clip(list)
 	for i, mask := range list {
-		if bits, _ := net.IPMask(mask.Addr().AsSlice()).Size(); i > 0 && syntax.IsNetmask(mask) && bits > 0 && bits < 32 && list[i-1].Bits() == 32 {
+		bits, _ := net.IPMask(mask.Addr().AsSlice()).Size()
+		if i > 0 && syntax.IsNetmask(mask) && bits > 0 && bits < 32 && list[i-1].Bits() == 32 {
 			network := netip.PrefixFrom(list[i-1].Addr(), bits).Masked()
-			meant, reasons = append(meant, network), append(reasons, fmt.Sprintf("%v counts as an address: write %v", mask.Addr(), network))
+			meant = append(meant, network)
+			reasons = append(reasons, fmt.Sprintf("%v counts as an address: write %v", mask.Addr(), network))
 		}
 	}
 	return meant, reasons
@@ -101,24 +110,31 @@ func respell(c *model.Condition, word string) (patterns []string, reason string)
 	const notList = "it is one pattern: put only blanks between several, without quotes"
 	switch bare := escaped.ReplaceAllString(word, "_"); {
 	case regexpSign.MatchString(bare):
-		patterns, reason = globsOf(word), notRegexp
+		patterns = globsOf(word)
+		reason = notRegexp
 	case listSign.MatchString(bare), c.On == model.Path && pathList.MatchString(bare):
-		patterns, reason = alternatives(pathList.ReplaceAllString(word, "|$1")), notList
+		patterns = alternatives(pathList.ReplaceAllString(word, "|$1"))
+		reason = notList
 	case c.On == model.Path && textEscape.MatchString(bare):
-		patterns, reason = []string{decode(word)}, "paths are matched after decoding: write the character itself"
+		patterns = []string{decode(word)}
+		reason = "paths are matched after decoding: write the character itself"
 	case c.On == model.Method && !slices.Contains(methods, word):
-		if i := slices.IndexFunc(methods, func(m string) bool { return english.TypoDistance(word, m) == 1 }); i >= 0 && !isGlob(word) {
-			patterns, reason = methods[i:i+1], "no such method is known: write "+methods[i]
+		i := slices.IndexFunc(methods, func(m string) bool { return english.TypoDistance(word, m) == 1 })
+		if i >= 0 && !isGlob(word) {
+			patterns = methods[i : i+1]
+			reason = "no such method is known: write " + methods[i]
 		}
 	case c.On == model.Query && strings.HasPrefix(word, "?"):
-		patterns, reason = []string{word[1:]}, "a query is matched without its ?: remove it"
+		patterns = []string{word[1:]}
+		reason = "a query is matched without its ?: remove it"
 	case c.On == model.Header && strings.EqualFold(c.Name, "Host"):
 		host := word
 		if r, err := ParseURL(word); err == nil {
 			host = r.Host
 		}
 		if host != word {
-			patterns, reason = []string{host}, "clients send "+host+": use a host block"
+			patterns = []string{host}
+			reason = "clients send " + host + ": use a host block"
 		}
 	}
 	if len(patterns) == 0 || slices.ContainsFunc(patterns, unusable) {

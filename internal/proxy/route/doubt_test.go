@@ -13,8 +13,10 @@ import (
 func typed(line string) model.Condition {
 	words := strings.Fields(line)
 	c := model.Condition{On: model.Property(words[0])}
-	if words = words[1:]; c.On == model.Header {
-		c.Name, words = words[0], words[1:]
+	words = words[1:]
+	if c.On == model.Header {
+		c.Name = words[0]
+		words = words[1:]
 	}
 	for _, word := range words {
 		c.Patterns = append(c.Patterns, strings.ReplaceAll(word, "␣", " "))
@@ -74,7 +76,8 @@ func TestNetmaskAfterAddress(t *testing.T) {
 			c.Networks = append(c.Networks, netip.MustParsePrefix(word))
 		}
 		meant, reasons := Doubts(c)
-		if added := meant.Networks[len(c.Networks):]; fmt.Sprint(added) != want || len(reasons) != len(added) {
+		added := meant.Networks[len(c.Networks):]
+		if fmt.Sprint(added) != want || len(reasons) != len(added) {
 			t.Errorf("%s: got %v for %q, want %s", list, added, reasons, want)
 		}
 	}

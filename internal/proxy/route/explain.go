@@ -42,13 +42,16 @@ func (t *Table) Explain(r *Request) Explanation {
 		return e
 	}
 	v := newView(r)
-	if _, e.Host = t.listeners[r.Listener].find(v.host); strings.HasPrefix(e.Host, ".") {
+	_, e.Host = t.listeners[r.Listener].find(v.host)
+	if strings.HasPrefix(e.Host, ".") {
 		e.Host = "*" + e.Host
 	}
-	if v.path = e.Path; v.path == "" {
+	v.path = e.Path
+	if v.path == "" {
 		return e
 	}
-	if e.Canonical = e.Site.canonical.redirect(&v) != nil; !e.Canonical {
+	e.Canonical = e.Site.canonical.redirect(&v) != nil
+	if !e.Canonical {
 		e.Rules = e.Site.ruleSteps(&v)
 	}
 	e.Guards = e.Site.guardSteps(&v)
@@ -63,7 +66,8 @@ func (s *Site) ruleSteps(v *view) (steps []RuleStep) {
 				step.Failed = &step.Rule.When[j]
 			}
 		}
-		if steps = append(steps, step); step.Failed == nil {
+		steps = append(steps, step)
+		if step.Failed == nil {
 			break
 		}
 	}

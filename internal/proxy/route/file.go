@@ -43,7 +43,8 @@ func (m *Match) FileGuards(r *Request, f Served) (steps []GuardStep) {
 // filePaths returns the path that an index or a fallback turns the request's into, as nginx's internal redirect does,
 // and the other paths of that file.
 func (m *Match) filePaths(v view, f Served) (final string, aliases []string) {
-	if final = path.Join(m.Path, f.Index); f.Fallback {
+	final = path.Join(m.Path, f.Index)
+	if f.Fallback {
 		final = cmp.Or(m.pathOf(v, f.Name), m.Path)
 	}
 	for _, p := range []string{final, m.pathOf(v, f.Target)} {
@@ -51,7 +52,8 @@ func (m *Match) filePaths(v view, f Served) (final string, aliases []string) {
 			aliases = append(aliases, p)
 		}
 		// A fallback is often the root's index, and a guard on / alone must not close all of an application's routes.
-		if folder, _ := path.Split(p); m.isIndex(p) && !f.Fallback {
+		folder, _ := path.Split(p)
+		if m.isIndex(p) && !f.Fallback {
 			aliases = append(aliases, folder)
 		}
 	}
@@ -71,7 +73,8 @@ func (m *Match) pathOf(v view, name string) string {
 		return public
 	}
 	other := *v.Request // choose keeps groups in it
-	v.Request, v.path = &other, name
+	v.Request = &other
+	v.path = name
 	if root := m.Site.choose(&v).root(); root != "" && root == m.Actions.root() {
 		return name
 	}

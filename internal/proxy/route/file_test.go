@@ -13,7 +13,8 @@ func mount(from, root, to string) model.Rule {
 var www = model.Actions{Files: &model.Files{Root: "/www"}}
 
 func TestGuardsCoverTheServedFile(t *testing.T) {
-	index, fallback := Served{Name: "/r/index.html", Index: "index.html"}, Served{Name: "/index.html", Fallback: true}
+	index := Served{Name: "/r/index.html", Index: "index.html"}
+	fallback := Served{Name: "/index.html", Fallback: true}
 	allBut := []model.Condition{{On: model.Path, Patterns: []string{"/pub/*"}, Not: true}}
 	for _, row := range []struct {
 		name, path string
@@ -35,7 +36,8 @@ func TestGuardsCoverTheServedFile(t *testing.T) {
 		{"a fallback outside the prefix", "/app/x", fallback, paths("/index.html"), "/index.html"},
 		{"the same name in another root", "/other/x", fallback, paths("/index.html"), ""},
 	} {
-		r, got := get(row.path), ""
+		r := get(row.path)
+		got := ""
 		m := compile(t, model.Site{Default: www, Rules: []model.Rule{
 			mount("/app/", "/www", "/r/"), mount("/other/", "/other", "/r/"), {When: row.when, Guards: office},
 		}}).Lookup(r)
@@ -51,7 +53,8 @@ func TestGuardsCoverTheServedFile(t *testing.T) {
 func TestBypasses(t *testing.T) {
 	stripped := model.Rule{When: paths("/v1/*"), Actions: model.Actions{Pool: "a", ReplacePrefix: &model.Prefix{From: "/v1", To: "/"}}}
 	guarded, limited := stripped, stripped
-	guarded.Guards, limited.Guards.MaxBody = office, 1
+	guarded.Guards = office
+	limited.Guards.MaxBody = 1
 	for _, row := range []struct {
 		name string
 		site model.Actions

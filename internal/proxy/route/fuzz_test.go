@@ -20,7 +20,8 @@ func joined(parts ...string) *rapid.Generator[string] {
 // matchesAsRegexp holds patterns against the regular expressions that say the same.
 func matchesAsRegexp(t *rapid.T) {
 	text := joined("a", "B", "/", "é", "*", "*", "?", "[a-b]", "[!a]", `\*`).Draw(t, "pattern")
-	name, fold := joined("a", "A", "b", "B", "/", "é", "*").Draw(t, "name"), rapid.Bool().Draw(t, "fold")
+	name := joined("a", "A", "b", "B", "/", "é", "*").Draw(t, "name")
+	fold := rapid.Bool().Draw(t, "fold")
 	expression := "^" + strings.NewReplacer(`\*`, `\*`, "*", ".*", "?", ".", "[!", "[^").Replace(text) + "$"
 	if fold {
 		expression = "(?i)" + expression
@@ -50,7 +51,8 @@ func serverViews(raw string) []string {
 func guardsAsServers(table *Table) func(*rapid.T) {
 	return func(t *rapid.T) {
 		raw := "/" + joined("/", "/", "/a/", "a", "b", "..", "/../", ".", "%2f", "%2e", "%61", `\`, "%5c", ";").Draw(t, "path")
-		m, views := table.Lookup(get(raw)), serverViews(raw)
+		m := table.Lookup(get(raw))
+		views := serverViews(raw)
 		if slices.ContainsFunc(views, func(p string) bool { return strings.HasPrefix(p+"/", "/a/") }) && !m.Forbidden {
 			t.Fatalf("it passes, and servers see %q", views)
 		}

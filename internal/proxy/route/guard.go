@@ -49,7 +49,8 @@ func compileGuard(from *model.Guards, s *Site, r *model.Rule, keys limitKeys) *g
 			key += " " + Describe(r.When)
 		}
 		keys[key]++
-		if key = fmt.Sprint(key, " ", keys[key]); from.Limit.Zone != "" {
+		key = fmt.Sprint(key, " ", keys[key])
+		if from.Limit.Zone != "" {
 			key = fmt.Sprint("zone ", from.Limit.Zone, " ", from.Limit.Requests, "/", from.Limit.Per)
 		}
 		g.limits = []*Limit{{Limit: *from.Limit, Key: key}}

@@ -91,11 +91,14 @@ func (t *Table) addHosts(s *Site) error {
 func (h *hosts) add(name string, s *Site) (other *Site, err error) {
 	switch {
 	case name == "*":
-		other, h.rest = h.rest, s
+		other = h.rest
+		h.rest = s
 	case !isGlob(name):
-		other, h.exact[name] = h.exact[name], s
+		other = h.exact[name]
+		h.exact[name] = s
 	case strings.HasPrefix(name, "*.") && !isGlob(name[1:]):
-		other, h.suffixes[name[1:]] = h.suffixes[name[1:]], s
+		other = h.suffixes[name[1:]]
+		h.suffixes[name[1:]] = s
 		h.longest = max(h.longest, len(name)-1)
 	default:
 		for _, g := range h.globs {

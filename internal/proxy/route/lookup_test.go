@@ -25,7 +25,8 @@ func paths(patterns ...string) []model.Condition {
 func compile(t testing.TB, sites ...model.Site) *Table {
 	t.Helper()
 	for i := range sites {
-		if sites[i].Listen = port80; sites[i].Hosts == nil {
+		sites[i].Listen = port80
+		if sites[i].Hosts == nil {
 			sites[i].Hosts = []string{"*"}
 		}
 	}
@@ -93,7 +94,8 @@ func TestGuardsCoverEveryReading(t *testing.T) {
 		if !table.Lookup(r).Forbidden {
 			t.Errorf("%s?%s %v passes", r.Path, r.Query, r.Header)
 		}
-		if r.Client = netip.MustParseAddrPort("[::ffff:203.0.113.5]:1"); table.Lookup(r).Forbidden {
+		r.Client = netip.MustParseAddrPort("[::ffff:203.0.113.5]:1")
+		if table.Lookup(r).Forbidden {
 			t.Errorf("%s is refused to the office", r.Path)
 		}
 	}
@@ -147,7 +149,9 @@ func TestActionsAndLimits(t *testing.T) {
 func TestRedirects(t *testing.T) {
 	table := compile(t, model.Site{Canonical: "https://www.example.com", Default: model.Actions{Redirect: &model.Redirect{To: "{path}/", Status: 302}}})
 	post, there := get("/"), get("//example.net")
-	post.Method, there.Scheme, there.Host = "POST", "https", "WWW.example.com:443"
+	post.Method = "POST"
+	there.Scheme = "https"
+	there.Host = "WWW.example.com:443"
 	for want, r := range map[string]*Request{
 		"301 https://www.example.com/a%2fb?x=%zz;y": get("/a%2fb?x=%zz;y"), "308 https://www.example.com/": post, "302 /example.net/": there,
 	} {
@@ -213,7 +217,8 @@ func BenchmarkLookup(b *testing.B) {
 					sites[i].Hosts = []string{fmt.Sprintf("%s.site%d.example", prefix, i)}
 					sites[i].Rules = []model.Rule{{When: paths("/wp-admin/*", "/wp-login.php"), Guards: office}, {When: paths("/images/*", "*.css", "*.js")}}
 				}
-				table, r := compile(b, sites...), get("/2026/12/a-post-with-a-long-name/")
+				table := compile(b, sites...)
+				r := get("/2026/12/a-post-with-a-long-name/")
 				r.Host = "www.site0.example"
 				for b.Loop() {
 					table.Lookup(r)

@@ -40,7 +40,8 @@ func (t *Table) compileMap(s *Site, from *model.Map) (*valueMap, error) {
 		if line.Networks != nil {
 			p = pattern{networks: networkSet(line.Networks)}
 		}
-		m.patterns, m.values = append(m.patterns, p), append(m.values, c.text(line.Value))
+		m.patterns = append(m.patterns, p)
+		m.values = append(m.values, c.text(line.Value))
 		if line.Regex || len(p.tokens) != 1 || p.tokens[0].literal == "" {
 			m.others = append(m.others, i)
 		} else if key := lowerASCII(p.tokens[0].literal); m.exact[key] == 0 {
@@ -57,9 +58,11 @@ func (s *Site) mapValue(name string, r *Request, c context) string {
 	if s == nil || s.maps[name] == nil {
 		return ""
 	}
-	m, outer := s.maps[name], r.groups
+	m := s.maps[name]
+	outer := r.groups
 	defer func() { r.groups = outer }()
-	text, found := m.of.Expand(r), len(m.patterns)
+	text := m.of.Expand(r)
+	found := len(m.patterns)
 	if i := m.exact[lowerASCII(text)] - 1; i >= 0 && m.patterns[i].match(text) {
 		found = i
 	}

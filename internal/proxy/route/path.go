@@ -98,7 +98,8 @@ var (
 
 // apply returns the decoded path that a server with this reading sees.
 func (r reading) apply(raw string) string {
-	path, late := raw, r&(decodeLast|keepSlashes) != 0
+	path := raw
+	late := r&(decodeLast|keepSlashes) != 0
 	switch {
 	case !late:
 		path = decode(raw)
@@ -112,9 +113,11 @@ func (r reading) apply(raw string) string {
 		path = withoutParameters(path)
 	}
 	if r&decodeLast != 0 && r&keepSlashes != 0 { // the spare combination: parameters go first, then all is decoded
-		path, late = decode(path), false
+		path = decode(path)
+		late = false
 	}
-	if path = removeDots(path, r); late {
+	path = removeDots(path, r)
+	if late {
 		path = removeDots(decode(path), keepDots)
 	}
 	if r&cutPathInfo != 0 {

@@ -80,7 +80,8 @@ func cutToken(text string) (t token, rest string) {
 		for rest != "" && rest[0] != ']' {
 			var low, high rune
 			low, rest = cutMember(rest)
-			if high = low; strings.HasPrefix(rest, "-") {
+			high = low
+			if strings.HasPrefix(rest, "-") {
 				high, rest = cutMember(rest[1:])
 			}
 			t.ranges = append(t.ranges, [2]rune{low, high})
@@ -112,7 +113,8 @@ func (p *pattern) match(text string) bool {
 		case len(left) == 0:
 		case !left[0].star:
 			if size := left[0].take(text, p.fold); size > 0 {
-				next, text = next+1, text[size:]
+				next = next + 1
+				text = text[size:]
 				continue
 			}
 		case len(left) == 1:
@@ -122,7 +124,8 @@ func (p *pattern) match(text string) bool {
 			return start >= 0 && left[1].take(text[start:], p.fold) > 0
 		default:
 			next++
-			afterStar, retry = next, text
+			afterStar = next
+			retry = text
 			continue
 		}
 		if afterStar < 0 || retry == "" {
@@ -130,7 +133,8 @@ func (p *pattern) match(text string) bool {
 		}
 		_, size := utf8.DecodeRuneInString(retry)
 		retry = retry[size:]
-		next, text = afterStar, retry
+		next = afterStar
+		text = retry
 	}
 }
 

@@ -59,9 +59,11 @@ func (r *rule) capture(v *view) {
 		if !c.regex || c.not {
 			continue
 		}
-		text, decoded := v.path, true
+		text := v.path
+		decoded := true
 		if c.on == model.Value {
-			text, decoded = c.value.Expand(v.Request), c.value.Uses("clean_path")
+			text = c.value.Expand(v.Request)
+			decoded = c.value.Uses("clean_path")
 		}
 		for j := range c.patterns {
 			if v.capture(&c.patterns[j], text, decoded) {

@@ -67,7 +67,8 @@ func (c *cookieScanner) next(name string) (string, bool) {
 		if strings.TrimSpace(key) != name {
 			continue
 		}
-		if value = strings.TrimSpace(value); len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"' {
+		value = strings.TrimSpace(value)
+		if len(value) >= 2 && value[0] == '"' && value[len(value)-1] == '"' {
 			value = value[1 : len(value)-1]
 		}
 		return value, true

@@ -24,7 +24,8 @@ func (r *Request) Original() string {
 // Reroute gives the request a label, and unless uri is empty, another raw path and query. It reports false for a path that
 // a server could read as one with "..": a part of it may be the client's.
 func (r *Request) Reroute(uri, label string) bool {
-	r.Label, r.Script = cmp.Or(label, model.Internal), Script{}
+	r.Label = cmp.Or(label, model.Internal)
+	r.Script = Script{}
 	return uri == "" || r.moveTo(uri)
 }
 
@@ -37,7 +38,9 @@ func (r *Request) moveTo(uri string) bool {
 		return false
 	}
 	r.OriginalURI = r.Original()
-	r.Path, r.Query, r.ForceQuery = path, query, false
+	r.Path = path
+	r.Query = query
+	r.ForceQuery = false
 	return true
 }
 
@@ -66,7 +69,8 @@ func (m *Match) TryFiles(r *Request, exists func(root, name string, outerLinks b
 		r.Script.Name, r.Script.PathInfo = a.Script.Split(m.Path)
 	}
 	for i, template := range a.tried {
-		name, wantsFolder := template.Expand(r), strings.HasSuffix(string(a.TryFiles.Names[i]), "/")
+		name := template.Expand(r)
+		wantsFolder := strings.HasSuffix(string(a.TryFiles.Names[i]), "/")
 		if wantsFolder {
 			name = strings.TrimSuffix(name, "/") // as in nginx, the client gets a redirect if its own path lacks the slash
 		}
@@ -79,7 +83,8 @@ func (m *Match) TryFiles(r *Request, exists func(root, name string, outerLinks b
 			continue
 		}
 		below, _ := CleanPath(a.ServerPath(&moved))
-		if isFile, isFolder := exists(a.TriedRoot, below, a.outerLinks()); wantsFolder && isFolder || !wantsFolder && isFile {
+		isFile, isFolder := exists(a.TriedRoot, below, a.outerLinks())
+		if wantsFolder && isFolder || !wantsFolder && isFile {
 			m.addGuardsOf(r, path)
 			*r, m.Path = moved, path
 			return true

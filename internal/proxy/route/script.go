@@ -34,7 +34,8 @@ func (t *Table) compileScript(a *Actions, fastCGIPools map[string]bool) (f *Fast
 	if !fastCGIPools[a.Pool] && (a.Files == nil || a.Files.PHP == "") && !looksForScript {
 		return nil, nil
 	}
-	from, files := cmp.Or(a.FastCGI, &model.FastCGI{}), cmp.Or(a.Files, a.Site.Default.Files, &model.Files{})
+	from := cmp.Or(a.FastCGI, &model.FastCGI{})
+	files := cmp.Or(a.Files, a.Site.Default.Files, &model.Files{})
 	f = &FastCGI{Root: cmp.Or(from.Root, files.Root), index: from.Index}
 	if from.Split != "" {
 		f.split, err = CompileRegex(from.Split, false)

@@ -106,7 +106,8 @@ func (t *Table) compileSite(s *Site, keys limitKeys) (err error) {
 	s.rules = make([]rule, len(s.Rules))
 	for i, from := range InOrder(s.Rules) {
 		to := &s.rules[i]
-		to.exclusive, to.earlier = from.Guards.Exclusive, s.rules[:i]
+		to.exclusive = from.Guards.Exclusive
+		to.earlier = s.rules[:i]
 		if to.when, err = t.compileConditions(s, from.When); err != nil {
 			return &Error{from.At, err}
 		}
@@ -116,7 +117,8 @@ func (t *Table) compileSite(s *Site, keys limitKeys) (err error) {
 		if err := t.checkAuth(s, &from.Guards); err != nil {
 			return &Error{from.At, err}
 		}
-		if to.guard = compileGuard(&from.Guards, s, from, keys); to.guard != nil {
+		to.guard = compileGuard(&from.Guards, s, from, keys)
+		if to.guard != nil {
 			s.guarded = append(s.guarded, to)
 			for j, c := range from.When {
 				s.GuardsPaths = s.GuardsPaths || c.On == model.Path || c.On == model.Value

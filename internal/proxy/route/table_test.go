@@ -36,7 +36,10 @@ func TestKeysSurviveAReload(t *testing.T) {
 		m := compile(t, site).Lookup(get(path))
 		return [2]string{m.Actions.Key, m.Limits[0].Key}
 	}
-	if a, moved, b := keys("/a", "/a", "/b"), keys("/a", "/b", "/a"), keys("/b", "/a", "/b"); a != moved || a[0] == b[0] || a[1] == b[1] {
+	a := keys("/a", "/a", "/b")
+	moved := keys("/a", "/b", "/a")
+	b := keys("/b", "/a", "/b")
+	if a != moved || a[0] == b[0] || a[1] == b[1] {
 		t.Errorf("/a has %q, then %q; /b has %q", a, moved, b)
 	}
 }

@@ -47,12 +47,14 @@ func ParseTemplateWith(text model.Template, extra []string) (Template, error) {
 		if !found {
 			break
 		}
-		if rest, found = strings.CutPrefix(after, "{"); found {
+		rest, found = strings.CutPrefix(after, "{")
+		if found {
 			t.addText("{")
 			continue
 		}
 		var name string
-		if name, rest, found = strings.Cut(after, "}"); !found {
+		name, rest, found = strings.Cut(after, "}")
+		if !found {
 			return Template{}, fmt.Errorf("%q: expected } after {; write {{ for a brace", text)
 		}
 		p, err := parseVariable(name, extra)
@@ -137,7 +139,8 @@ func (t Template) expand(r *Request, c context) string {
 	buffer := make([]byte, 0, 256)
 	for _, p := range t.parts {
 		text := p.expandIn(r, c)
-		if buffer = append(buffer, text...); c == inPath && strings.Contains(text, "?") {
+		buffer = append(buffer, text...)
+		if c == inPath && strings.Contains(text, "?") {
 			c = inQuery
 		}
 	}

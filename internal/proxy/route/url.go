@@ -49,14 +49,16 @@ func IsASCII(text string) bool {
 func ParseURL(text string) (Request, error) {
 	scheme, rest, found := strings.Cut(text, "://")
 	if !found || strings.ContainsAny(scheme, "/?") {
-		scheme, rest = "http", text
+		scheme = "http"
+		rest = text
 	}
 	rest, _, _ = strings.Cut(rest, "#")
 	rest, query, hasQuery := strings.Cut(rest, "?")
 	host, path, _ := strings.Cut(rest, "/")
 	r := Request{Scheme: strings.ToLower(scheme), Method: "GET", Path: "/" + path, Query: query, ForceQuery: hasQuery && query == ""}
 	r.Host = ASCIIHost(host)
-	if u, err := url.Parse("//" + r.Host); err != nil || u.Hostname() == "" || u.User != nil || r.Scheme != "http" && r.Scheme != "https" {
+	u, err := url.Parse("//" + r.Host)
+	if err != nil || u.Hostname() == "" || u.User != nil || r.Scheme != "http" && r.Scheme != "https" {
 		return Request{}, fmt.Errorf("%q: expected a URL such as https://www.example.com/path", text)
 	}
 	return r, nil

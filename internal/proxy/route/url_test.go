@@ -25,8 +25,10 @@ func TestGuardsCoverEveryFormOfAHost(t *testing.T) {
 		"A.example.:80": "when_header Host a.example", "A.example:81": "when_header Host a.example:81", "A.example.:": "host a.example",
 		"[2001:DB8:0::01]:80": "host 2001:db8::1", "[fe80::1%25eth0]": "host fe80::1",
 	} {
-		table, r := compile(t, model.Site{Rules: []model.Rule{{When: []model.Condition{typed(line)}, Guards: office}}}), get("/")
-		if r.Host = host; !table.Lookup(r).Forbidden || table.Lookup(get("/")).Forbidden {
+		table := compile(t, model.Site{Rules: []model.Rule{{When: []model.Condition{typed(line)}, Guards: office}}})
+		r := get("/")
+		r.Host = host
+		if !table.Lookup(r).Forbidden || table.Lookup(get("/")).Forbidden {
 			t.Errorf("%s: expected it to refuse just %s", line, host)
 		}
 	}

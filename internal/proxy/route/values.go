@@ -32,8 +32,10 @@ func firstValues(parameters []string) (kept []string) {
 	seen := map[string]bool{}
 	for _, p := range parameters {
 		name, _, _ := strings.Cut(p, "=")
-		if name = decodeForm(name); !seen[name] {
-			seen[name], kept = true, append(kept, p)
+		name = decodeForm(name)
+		if !seen[name] {
+			seen[name] = true
+			kept = append(kept, p)
 		}
 	}
 	return kept

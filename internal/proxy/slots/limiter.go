@@ -33,7 +33,8 @@ func (l *Limiter) Acquire(s *Slot, conn Conn, closed <-chan struct{}) {
 			break
 		}
 	}
-	s.conn, s.acquired = conn, time.Now()
+	s.conn = conn
+	s.acquired = time.Now()
 	l.open[s] = true
 }
 
@@ -51,7 +52,9 @@ func (l *Limiter) wait(closed <-chan struct{}) bool {
 	if l.room == nil {
 		l.room = make(chan struct{})
 	}
-	room, retry, listening := l.room, time.After(l.rankInterval()), true
+	room := l.room
+	retry := time.After(l.rankInterval())
+	listening := true
 	l.waiting++
 	l.yielding.Store(l.ranking.heaviest)
 	l.mu.Unlock()
@@ -62,7 +65,8 @@ func (l *Limiter) wait(closed <-chan struct{}) bool {
 		listening = false
 	}
 	l.mu.Lock()
-	if l.waiting--; l.waiting == 0 {
+	l.waiting--
+	if l.waiting == 0 {
 		l.yielding.Store(0)
 	}
 	l.lastFull = time.Now()
@@ -85,7 +89,8 @@ func (l *Limiter) Release(s *Slot) {
 func (l *Limiter) SetLimit(n int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.limit = n; l.open == nil {
+	l.limit = n
+	if l.open == nil {
 		l.open = map[*Slot]bool{}
 	}
 	l.wake()

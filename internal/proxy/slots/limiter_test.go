@@ -52,7 +52,8 @@ func whenFull(t *testing.T, name, letters string, test func(*rig)) {
 func (r *rig) connect(letters string) time.Duration {
 	began := time.Now()
 	for _, letter := range letters {
-		s, i := new(Slot), len(r.slots)
+		s := new(Slot)
+		i := len(r.slots)
 		r.slots = append(r.slots, s)
 		s.SetClient(netip.MustParseAddr(addresses[letter|0x20]))
 		r.Acquire(s, closer(func() { r.closed = append(r.closed, i); r.Release(s) }), r.stop)

@@ -35,10 +35,13 @@ type candidate struct {
 // rank puts the source with the most idle connections first, and among equals the longest idle. Busy connections add no
 // weight, as a CDN has many.
 func rank(open map[*Slot]bool, now time.Time) ranking {
-	r, idle, all := ranking{at: now, spared: map[uint64]int{}}, map[uint64]int{}, map[uint64]int{}
+	r := ranking{at: now, spared: map[uint64]int{}}
+	idle := map[uint64]int{}
+	all := map[uint64]int{}
 	for s := range open {
 		c := candidate{slot: s, source: s.source.Load(), idleSince: s.idleSince.Load()}
-		if all[c.source]++; all[c.source] > all[r.heaviest] {
+		all[c.source]++
+		if all[c.source] > all[r.heaviest] {
 			r.heaviest = c.source
 		}
 		if !s.busy() {
@@ -80,7 +83,8 @@ func (l *Limiter) nextVictim(now time.Time) *Slot {
 		case r.spared[c.source] < (l.limit+1)/2 && c.slot.conn.Sending(): // or a client that never reads could keep all slots
 			r.spared[c.source]++
 		default:
-			r.budget, r.candidates = r.budget-1, r.candidates[1:]
+			r.budget = r.budget - 1
+			r.candidates = r.candidates[1:]
 			return c.slot
 		}
 	}

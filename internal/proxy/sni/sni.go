@@ -33,7 +33,8 @@ func Read(conn net.Conn, timeout time.Duration) (Hello, error) {
 	r := &recorder{Conn: conn}
 	// The callback ends the handshake, so that always fails.
 	_ = tls.Server(r, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		r.hello.Name, r.hello.Protocols = hello.ServerName, hello.SupportedProtos
+		r.hello.Name = hello.ServerName
+		r.hello.Protocols = hello.SupportedProtos
 		return nil, errEnough
 	}}).Handshake()
 	if len(r.hello.Bytes) == 0 && errors.Is(r.err, os.ErrDeadlineExceeded) {

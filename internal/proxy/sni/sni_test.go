@@ -34,7 +34,8 @@ func inRecords(message []byte, size int) (records []byte) {
 
 func TestRead(t *testing.T) {
 	hello := clientHello("a.example")
-	split, malformed := inRecords(hello[5:], 3), inRecords([]byte{1, 0, 0, 1, 0}, 5)
+	split := inRecords(hello[5:], 3)
+	malformed := inRecords([]byte{1, 0, 0, 1, 0}, 5)
 	endless := inRecords(append([]byte{1, 0, 255, 255}, make([]byte, 60_000)...), 1)
 	early := append(slices.Clip(hello), "early data"...)
 	named := func(read []byte) Hello { return Hello{read, "a.example", []string{"h2"}} }

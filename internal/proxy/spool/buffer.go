@@ -60,14 +60,17 @@ func (b *Buffer) Write(p []byte) (written int, err error) {
 				return written, err
 			}
 		}
-		last, at := b.blocks[end/blockSize], end%blockSize
-		part, n := p[written:min(len(p), written+int(blockSize-at))], 0
+		last := b.blocks[end/blockSize]
+		at := end % blockSize
+		part := p[written:min(len(p), written+int(blockSize-at))]
+		n := 0
 		if last.memory != nil {
 			n = copy(last.memory[at:], part)
 		} else {
 			n, err = b.file.WriteAt(part, last.offset+at)
 		}
-		written, b.size = written+n, b.size+int64(n)
+		written = written + n
+		b.size = b.size + int64(n)
 	}
 	return written, err
 }
@@ -85,7 +88,8 @@ func (b *Buffer) grow() error {
 		}
 	}
 	last := len(b.spare) - 1
-	b.blocks, b.spare = append(b.blocks, block{offset: b.spare[last]}), b.spare[:last]
+	b.blocks = append(b.blocks, block{offset: b.spare[last]})
+	b.spare = b.spare[:last]
 	return nil
 }
 
@@ -104,7 +108,8 @@ func (b *Buffer) growFile() (err error) {
 		b.store.returnDisk(blockSize, b.response)
 		return err
 	}
-	b.spare, b.fileSize = append(b.spare, b.fileSize), b.fileSize+blockSize
+	b.spare = append(b.spare, b.fileSize)
+	b.fileSize = b.fileSize + blockSize
 	return nil
 }
 
@@ -123,14 +128,20 @@ func (b *Buffer) readAt(p []byte, offset int64) (read int, err error) {
 		if offset >= b.size {
 			return read, io.EOF
 		}
-		from, at := b.blocks[(b.start+offset)/blockSize], (b.start+offset)%blockSize
-		part, n := p[read:][:min(int64(len(p)-read), blockSize-at, b.size-offset)], 0
+		from := b.blocks[(b.start+offset)/blockSize]
+		at := (b.start + offset) % blockSize
+		part := p[read:][:min(int64(len(p)-read), blockSize-at, b.size-offset)]
+		n := 0
 		if from.memory != nil {
 			n = copy(part, from.memory[at:])
-		} else if n, err = b.file.ReadAt(part, from.offset+at); err == io.EOF {
-			err = io.ErrUnexpectedEOF
+		} else {
+			n, err = b.file.ReadAt(part, from.offset+at)
+			if err == io.EOF {
+				err = io.ErrUnexpectedEOF
+			}
 		}
-		read, offset = read+n, offset+int64(n)
+		read = read + n
+		offset = offset + int64(n)
 	}
 	return read, err
 }
@@ -140,7 +151,8 @@ func (b *Buffer) Read(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	n, err := b.readAt(p, 0)
-	b.start, b.size = b.start+int64(n), b.size-int64(n)
+	b.start = b.start + int64(n)
+	b.size = b.size - int64(n)
 	for b.start >= blockSize {
 		b.dropFirst()
 		b.start -= blockSize
@@ -174,5 +186,11 @@ func (b *Buffer) Close() {
 		b.file.Close()
 	}
 	b.store.returnDisk(b.fileSize, b.response)
-	b.blocks, b.spare, b.file, b.start, b.size, b.fileSize, b.closed = nil, nil, nil, 0, 0, 0, true
+	b.blocks = nil
+	b.spare = nil
+	b.file = nil
+	b.start = 0
+	b.size = 0
+	b.fileSize = 0
+	b.closed = true
 }

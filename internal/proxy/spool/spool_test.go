@@ -34,25 +34,29 @@ func expectUse(t interface{ Fatalf(string, ...any) }, s *Store, wantMemory, want
 }
 
 func TestBufferIsAQueue(t *testing.T) {
-	folder, text := t.TempDir(), make([]byte, 3*blockSize)
+	folder := t.TempDir()
+	text := make([]byte, 3*blockSize)
 	for i := range text {
 		text[i] = byte(i % 251)
 	}
 	sizes := rapid.OneOf(rapid.IntRange(1, len(text)), rapid.SampledFrom([]int{blockSize - 1, blockSize, blockSize + 1}))
 	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(Limits{Memory: rapid.Int64Range(1, 3*blockSize).Draw(t, "memory"), Disk: 32 * blockSize, Folder: folder})
-		b, want := s.Response(), new(bytes.Buffer)
+		b := s.Response()
+		want := new(bytes.Buffer)
 		for range 12 {
 			size := sizes.Draw(t, "size")
 			if rapid.Bool().Draw(t, "writes") {
 				n, err := b.Write(text[len(text)-size:])
-				if want.Write(text[len(text)-size:][:n]); (n < size) != errors.Is(err, ErrFull) || n < size && b.Len() < 3*blockSize {
+				want.Write(text[len(text)-size:][:n])
+				if (n < size) != errors.Is(err, ErrFull) || n < size && b.Len() < 3*blockSize {
 					t.Fatalf("wrote %d of %d bytes, has %d: %v", n, size, b.Len(), err)
 				}
 				continue
 			}
 			got := make([]byte, size)
-			if n, err := b.Read(got); !bytes.Equal(got[:n], want.Next(size)) || (n < size) != (err == io.EOF) || b.Len() != int64(want.Len()) {
+			n, err := b.Read(got)
+			if !bytes.Equal(got[:n], want.Next(size)) || (n < size) != (err == io.EOF) || b.Len() != int64(want.Len()) {
 				t.Fatalf("read %d wrong bytes: %v", n, err)
 			}
 		}
@@ -154,7 +158,9 @@ func TestFullDisk(t *testing.T) {
 	}
 	defer func() { must.NoError(t, unix.Unmount(folder, unix.MNT_DETACH)) }()
 	s := newStore(Limits{Memory: 1, Folder: folder})
-	most, response, last := s.Request(), s.Response(), s.Request()
+	most := s.Request()
+	response := s.Response()
+	last := s.Request()
 	must.Get(most.Write(make([]byte, 30*blockSize)))
 	if blocks, err := fill(response); blocks != 0 || err != ErrFull {
 		t.Errorf("a response took %d blocks of the last tenth: %v", blocks, err)

@@ -38,7 +38,8 @@ type Store struct {
 
 // SetLimits applies to all space that is taken from then on.
 func (s *Store) SetLimits(l Limits) {
-	l.Memory, l.Disk = cmp.Or(l.Memory, defaultMemory), cmp.Or(l.Disk, defaultDisk)
+	l.Memory = cmp.Or(l.Memory, defaultMemory)
+	l.Disk = cmp.Or(l.Disk, defaultDisk)
 	s.limits.Store(&l)
 }
 
@@ -79,7 +80,8 @@ func (s *Store) takeDisk(size int64, response bool) error {
 }
 
 func (s *Store) returnDisk(size int64, response bool) {
-	if s.disk.Add(-size); response {
+	s.disk.Add(-size)
+	if response {
 		s.ofResponses.Add(-size)
 	}
 }

@@ -44,7 +44,8 @@ func (f *File) setContent(fd int) (err error) {
 	default:
 		f.Content = os.NewFile(uintptr(fd), f.Name)
 	}
-	f.Size, f.Modified = stat.Size, time.Unix(stat.Mtim.Unix())
+	f.Size = stat.Size
+	f.Modified = time.Unix(stat.Mtim.Unix())
 	switch kind := stat.Mode & unix.S_IFMT; {
 	case err != nil, kind == unix.S_IFREG:
 		return err

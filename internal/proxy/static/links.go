@@ -24,7 +24,8 @@ func (f *File) resolve(files *model.Files) (e privsep.Entry, err error) {
 	}
 	// The descriptor knows its path also in a folder that only the helper can enter.
 	e.Path, err = os.Readlink(fmt.Sprint("/proc/self/fd/", f.opened.Fd()))
-	e.Path, e.Folder = strings.TrimSuffix(e.Path, " (deleted)"), f.Kind == Listing
+	e.Path = strings.TrimSuffix(e.Path, " (deleted)")
+	e.Folder = f.Kind == Listing
 	if _, below := e.Name(); !below && !files.OuterLinks { // the root has just been replaced
 		return e, cmp.Or(err, fs.ErrNotExist)
 	}

@@ -40,7 +40,8 @@ func (f *File) List(title string, hideSources bool) (string, error) {
 	var page strings.Builder
 	fmt.Fprintf(&page, "<!DOCTYPE html>\n<title>Index of %s</title>\n<h1>Index of %[1]s</h1>\n<pre><a href=\"../\">../</a>\n", html.EscapeString(title))
 	for _, e := range entries {
-		name, slash := e.Name(), ""
+		name := e.Name()
+		slash := ""
 		if e.IsDir() {
 			slash = "/"
 		}

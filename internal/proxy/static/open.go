@@ -55,7 +55,8 @@ type File struct {
 
 // Open finds the file for a request whose actions have Files. In a site that runs scripts, it never opens the source of one.
 func Open(m *route.Match, r *route.Request) (File, error) {
-	name, files := localName(m, r), m.Actions.Files
+	name := localName(m, r)
+	files := m.Actions.Files
 	if Hidden(name) && files.PHP == "" {
 		return File{}, fs.ErrNotExist
 	}

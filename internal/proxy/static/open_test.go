@@ -61,7 +61,8 @@ func TestOpen(t *testing.T) {
 		r := route.Request{Listener: ":80", Host: "a.example.com", Path: path}
 		f, err := Open(new(table.Lookup(&r)), &r)
 		f.Close()
-		if _, noRoot := errors.AsType[RootError](err); f.Served != want || errors.Is(err, ErrNeedsSlash) != (path == "/r") || noRoot != (path == "/gone/x") {
+		_, noRoot := errors.AsType[RootError](err)
+		if f.Served != want || errors.Is(err, ErrNeedsSlash) != (path == "/r") || noRoot != (path == "/gone/x") {
 			t.Errorf("%s: got %+v and %v, want %+v", path, f.Served, err, want)
 		}
 	}

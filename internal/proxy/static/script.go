@@ -61,7 +61,8 @@ func RealRoot(root string) string {
 // FindScript sets the name and PATH_INFO in r.Script, which has its roots, for a request to a FastCGI pool. It returns the guards
 // of that script beyond those of the match, or an error if the server could run an upload. The script may be on another machine.
 func FindScript(m *route.Match, r *route.Request) ([]route.GuardStep, error) {
-	s, local := &r.Script, localName(m, r)
+	s := &r.Script
+	local := localName(m, r)
 	name, info := m.Actions.Script.Split(local)
 	s.Name, s.PathInfo = name, cmp.Or(info, s.PathInfo) // try_files may have cut it off
 	if strings.Contains("/"+name+"/", "/../") {         // a split within a segment
@@ -113,7 +114,8 @@ func scriptFile(a *route.Actions, r *route.Request) (root, name string) {
 // passesFile reports whether one of the folders in a name looks like a file: a.jpg does, and plugin-1.2 does not.
 func passesFile(name string) bool {
 	for folder := range strings.SplitSeq(path.Dir(name), "/") {
-		if ext := path.Ext(folder); strings.ContainsFunc(ext, unicode.IsLetter) && mime.TypeByExtension(ext) != "" {
+		ext := path.Ext(folder)
+		if strings.ContainsFunc(ext, unicode.IsLetter) && mime.TypeByExtension(ext) != "" {
 			return true
 		}
 	}

@@ -67,7 +67,9 @@ func checkPaths(t *testing.T, want map[string]string, find func(*route.Match, *r
 	table := must.Get(route.Compile(c))
 	for url, want := range want {
 		r := must.Get(route.ParseURL("http://" + url))
-		r.Listener, r.Client, r.Header = ":80", netip.MustParseAddrPort("192.0.2.7:1"), message.Header{{Name: "File", Value: "raw/x.php"}}
+		r.Listener = ":80"
+		r.Client = netip.MustParseAddrPort("192.0.2.7:1")
+		r.Header = message.Header{{Name: "File", Value: "raw/x.php"}}
 		m := table.Lookup(&r)
 		got, guards, err := find(&m, &r)
 		switch {
@@ -124,7 +126,8 @@ func TestFindScript(t *testing.T) {
 		"long/index.php/a?whole": "/index.php/a", "long/uploads/raw/x.php/a?whole": "missing", "long/team/index.php/x?whole": "guarded",
 		"long/staff/": "guarded", "long/team/": "guarded", "long/team/index.php/x": "guarded", "long/staff/x.phtml/x?phtml": "guarded",
 	}, func(m *route.Match, r *route.Request) (string, []route.GuardStep, error) {
-		r.Script.Root, r.Script.RealRoot = m.Actions.Script.Root, RealRoot(m.Actions.Script.Root)
+		r.Script.Root = m.Actions.Script.Root
+		r.Script.RealRoot = RealRoot(m.Actions.Script.Root)
 		guards, err := FindScript(m, r)
 		return strings.TrimSpace(r.Script.Name + " " + r.Script.PathInfo), guards, err
 	})

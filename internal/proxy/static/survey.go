@@ -29,10 +29,12 @@ func Survey(table *route.Table) []syntax.Finding {
 		}
 		left := mostSurveyed
 		_ = fs.WalkDir(os.DirFS(a.Files.Root), ".", func(name string, entry fs.DirEntry, err error) error { // it returns no error
-			if left--; left < 0 {
+			left--
+			if left < 0 {
 				return fs.SkipAll
 			}
-			if name = path.Join("/", name); err != nil || entry.IsDir() && Hidden(name) {
+			name = path.Join("/", name)
+			if err != nil || entry.IsDir() && Hidden(name) {
 				return fs.SkipDir
 			}
 			s.entry(a, name, entry.Type())
@@ -92,7 +94,8 @@ func (s *survey) entry(a *route.Actions, name string, kind fs.FileMode) {
 func (s *survey) get(a *route.Actions, name string) {
 	public, _ := a.PublicPath(name)
 	r, _ := route.ParseURL(cmp.Or(a.Site.Canonical, a.Site.Name))
-	r.Listener, r.Path = a.Site.Listen[0].Address, (&url.URL{Path: public}).EscapedPath()
+	r.Listener = a.Site.Listen[0].Address
+	r.Path = (&url.URL{Path: public}).EscapedPath()
 	m := s.table.Lookup(&r)
 	if m.Site != a.Site || m.Actions.Files == nil {
 		return

@@ -106,7 +106,8 @@ func (t tree) index(folder string) (f File, err error) {
 		if !t.RerouteIndex {
 			f, err = t.file(name)
 		} else if isFile, _ := Exists(t.Root, name, t.OuterLinks); isFile {
-			f, err = File{Kind: Index, Served: route.Served{Name: name}}, nil
+			f = File{Kind: Index, Served: route.Served{Name: name}}
+			err = nil
 		} else {
 			err = fs.ErrNotExist
 		}

@@ -87,7 +87,9 @@ func (c *Conn) sendThenWait(fd uintptr) bool {
 func (c *Conn) run(t *transfer, op string, p []byte, poll func(syscall.RawConn, func(uintptr) bool) error) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.data, t.n, t.errno = p, 0, 0
+	t.data = p
+	t.n = 0
+	t.errno = 0
 	err := poll(c.raw, t.step)
 	t.data = nil
 	if failed, ok := err.(*net.OpError); ok {
@@ -101,7 +103,8 @@ func (c *Conn) run(t *transfer, op string, p []byte, poll func(syscall.RawConn, 
 func (c *Conn) receive(fd uintptr) bool { return c.in.call(unix.SYS_RECVFROM, fd, 0) }
 
 func (c *Conn) send(fd uintptr) bool {
-	t, flags := &c.out, uintptr(unix.MSG_NOSIGNAL)
+	t := &c.out
+	flags := uintptr(unix.MSG_NOSIGNAL)
 	if c.more {
 		flags |= unix.MSG_MORE
 	}

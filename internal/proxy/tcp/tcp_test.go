@@ -97,7 +97,10 @@ func TestErrors(t *testing.T) {
 		"reset":   reset,
 		"closed":  func(near, _ *net.TCPConn) { near.Close() },
 		"timeout": func(near, _ *net.TCPConn) { _ = near.SetDeadline(time.Unix(1, 0)) },
-		"end":     func(near, far *net.TCPConn) { _, _ = far.CloseWrite(), near.CloseWrite() },
+		"end": func(near, far *net.TCPConn) {
+			_ = far.CloseWrite()
+			_ = near.CloseWrite()
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			describe := func(wrap func(*net.TCPConn) net.Conn) string {

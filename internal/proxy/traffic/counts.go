@@ -90,7 +90,8 @@ func (c *counts[N]) requests() (sum N) {
 
 // quantile estimates the latency in seconds that the share q of the requests stays within. It returns 0 without requests.
 func (c *counts[N]) quantile(q float64) float64 {
-	rank, lower := q*float64(c.requests()), 0.0
+	rank := q * float64(c.requests())
+	lower := 0.0
 	if rank == 0 {
 		return 0
 	}
@@ -99,7 +100,8 @@ func (c *counts[N]) quantile(q float64) float64 {
 		if rank <= n {
 			return lower + (bound.Seconds()-lower)*rank/n
 		}
-		rank, lower = rank-n, bound.Seconds()
+		rank = rank - n
+		lower = bound.Seconds()
 	}
 	return lower
 }

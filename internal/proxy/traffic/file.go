@@ -80,7 +80,8 @@ func (f *File) follow() error {
 	next, err := open(f.settings.Path)
 	if err == nil {
 		f.out.Close()
-		f.out, f.torn = next, false
+		f.out = next
+		f.torn = false
 	} else if lost != nil || ours.Sys().(*syscall.Stat_t).Nlink == 0 {
 		return err
 	}

@@ -77,10 +77,12 @@ func appendEscaped(b []byte, text string) []byte {
 	}
 	for text = text[:min(len(text), longestField)]; ; {
 		n := plainPrefix(text)
-		if b = append(b, text[:n]...); n == len(text) {
+		b = append(b, text[:n]...)
+		if n == len(text) {
 			return b
 		}
-		b, text = append(b, '\\', 'x', hexDigits[text[n]>>4], hexDigits[text[n]&15]), text[n+1:]
+		b = append(b, '\\', 'x', hexDigits[text[n]>>4], hexDigits[text[n]&15])
+		text = text[n+1:]
 	}
 }
 
@@ -147,11 +149,13 @@ func appendText(b []byte, opening, text string) []byte {
 func appendInString(b []byte, text string) []byte {
 	for text = text[:min(len(text), longestField)]; ; {
 		n := plainPrefix(text)
-		if b = append(b, text[:n]...); n == len(text) {
+		b = append(b, text[:n]...)
+		if n == len(text) {
 			return b
 		}
 		r, size := utf8.DecodeRuneInString(text[n:])
-		if text = text[n+size:]; r < 0xa0 || r == '\u2028' || r == '\u2029' {
+		text = text[n+size:]
+		if r < 0xa0 || r == '\u2028' || r == '\u2029' {
 			b = append(b, '\\', 'u', hexDigits[r>>12], hexDigits[r>>8&15], hexDigits[r>>4&15], hexDigits[r&15])
 		} else {
 			b = utf8.AppendRune(b, r)

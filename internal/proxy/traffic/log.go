@@ -116,7 +116,8 @@ func (q *queue) add(line []byte) bool {
 func (q *queue) take(spare []byte) (lines []byte, closed bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	lines, q.lines = q.lines, spare[:0]
+	lines = q.lines
+	q.lines = spare[:0]
 	return lines, q.closed
 }
 
@@ -130,7 +131,8 @@ func (q *queue) run() {
 			time.Sleep(gatherFor)
 		case <-q.closing:
 		}
-		if lines, closed = q.take(lines); len(lines) > 0 {
+		lines, closed = q.take(lines)
+		if len(lines) > 0 {
 			if n, err := q.file.write(lines); err != nil {
 				q.log.lose(lines[n:], err)
 			}

@@ -19,7 +19,8 @@ import (
 func TestFormats(t *testing.T) {
 	r := record()
 	r.Request.Header.Set("User-Agent", "a\"\n\\\xff中")
-	r.Retries, r.Err = 1, errors.New("cut")
+	r.Retries = 1
+	r.Err = errors.New("cut")
 	id := r.ID()
 	expect(t, "combined", string(appendCombined(nil, r)),
 		`198.51.100.7 - - [04/Mar/2026:05:06:07 +0800] "GET /cart?item=7 HTTP/1.1" 200 1000 "https://shop.example/" "a\x22\x0A\x5C\xFF\xE4\xB8\xAD"`+"\n")
@@ -40,12 +41,14 @@ func FuzzLines(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		r := record()
-		r.Request.Target, r.Request.Host = text, text
+		r.Request.Target = text
+		r.Request.Host = text
 		r.Request.Header.Set("Referer", text)
 		if line := appendCombined(nil, r); !combined.Match(line) {
 			t.Errorf("%q", line)
 		}
-		if line := appendJSON(nil, r); !json.Valid(line) || bytes.ContainsAny(line[:len(line)-1], "\n\x1b\u009b\u2028") {
+		line := appendJSON(nil, r)
+		if !json.Valid(line) || bytes.ContainsAny(line[:len(line)-1], "\n\x1b\u009b\u2028") {
 			t.Errorf("%q", line)
 		}
 	})

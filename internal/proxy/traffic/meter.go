@@ -84,7 +84,8 @@ func NewMeter(started time.Time) *Meter {
 
 // Set replaces the sites. A site that keeps its first name keeps its statistics.
 func (m *Meter) Set(configured []model.Site) {
-	old, next := m.sites.Load(), &sites{byName: make(map[string]*site, len(configured)+1)}
+	old := m.sites.Load()
+	next := &sites{byName: make(map[string]*site, len(configured)+1)}
 	add := func(name string) {
 		if next.byName[name] != nil {
 			return
@@ -94,7 +95,8 @@ func (m *Meter) Set(configured []model.Site) {
 			m.lastID++
 			s = &site{name: name, id: m.lastID}
 		}
-		next.byName[name], next.list = s, append(next.list, s)
+		next.byName[name] = s
+		next.list = append(next.list, s)
 	}
 	for i := range configured {
 		add(siteName(&configured[i]))
@@ -148,7 +150,8 @@ func (s *site) add(sample *sample, r *forward.Record) {
 	minute.requests++
 	if sample.class == class5xx {
 		minute.errors++
-		s.sinceError, s.errorPool = 0, r.Pool
+		s.sinceError = 0
+		s.errorPool = r.Pool
 	} else if sample.class != classLeft {
 		s.sinceError++
 	}

@@ -44,7 +44,10 @@ func newMeter() *Meter {
 // observe records n requests that begin at the given time after the start.
 func observe(m *Meter, n int, at time.Duration, path string, code int, latency time.Duration) {
 	r := record()
-	r.Start, r.Path, r.Status, r.FirstByte = epoch.Add(at), path, code, latency
+	r.Start = epoch.Add(at)
+	r.Path = path
+	r.Status = code
+	r.FirstByte = latency
 	for range n {
 		m.Observe(r)
 	}
@@ -110,8 +113,11 @@ func TestUnansweredRequests(t *testing.T) {
 		"too few": {20, 9, 1, "[]"},
 		"refused": {20, 20, 0, "[]"}, // the pool reports that server
 	} {
-		m, r := newMeter(), record()
-		r.Status, r.Err, r.Connect = 502, http.ErrAbortHandler, row.connect
+		m := newMeter()
+		r := record()
+		r.Status = 502
+		r.Err = http.ErrAbortHandler
+		r.Connect = row.connect
 		for range row.bad {
 			m.Observe(r)
 		}
@@ -150,7 +156,8 @@ func TestFilterInChinese(t *testing.T) {
 }
 
 func TestManySitesAreBounded(t *testing.T) {
-	m, r := newMeter(), record()
+	m := newMeter()
+	r := record()
 	sites := manySites(m)
 	for i := range sites {
 		r.Site = &sites[i]
@@ -162,7 +169,8 @@ func TestManySitesAreBounded(t *testing.T) {
 	if site, paths := unsafe.Sizeof(activity{}), unsafe.Sizeof(pathTable{}); site > 1792 || paths > 1500<<10 {
 		t.Errorf("a site takes %d bytes, and the paths %d", site, paths)
 	}
-	metrics, counters := make(chan prometheus.Metric, 20_000), 0
+	metrics := make(chan prometheus.Metric, 20_000)
+	counters := 0
 	m.Collect(metrics)
 	for len(metrics) > 0 {
 		if (<-metrics).Desc() == sentTotal {
@@ -173,7 +181,8 @@ func TestManySitesAreBounded(t *testing.T) {
 }
 
 func TestNoAllocation(t *testing.T) {
-	m, r := newMeter(), record()
+	m := newMeter()
+	r := record()
 	r.Path = strings.Repeat("/long", 100)
 	for _, json := range []bool{false, true} {
 		var l Log
@@ -185,7 +194,8 @@ func TestNoAllocation(t *testing.T) {
 func BenchmarkObserve(b *testing.B) {
 	for _, n := range []int{1, 10_000} {
 		b.Run(fmt.Sprint(n, " sites"), func(b *testing.B) {
-			m, r := newMeter(), record()
+			m := newMeter()
+			r := record()
 			sites := manySites(m)
 			for i := range n { // the first request allocates
 				r.Site = &sites[i]
@@ -200,7 +210,8 @@ func BenchmarkObserve(b *testing.B) {
 	for name, json := range map[string]bool{"combined": false, "json": true} {
 		b.Run(name, func(b *testing.B) {
 			var l Log
-			q, r := &queue{log: &l, file: &File{settings: model.AccessLog{JSON: json}}}, record()
+			q := &queue{log: &l, file: &File{settings: model.AccessLog{JSON: json}}}
+			r := record()
 			l.current.Store(q)
 			for b.Loop() {
 				l.Observe(r)

@@ -80,7 +80,8 @@ func (s *site) addTotals(sum *activity) {
 		return
 	}
 	merge(&sum.total, &s.total)
-	sum.seconds, sum.retries = sum.seconds+s.seconds, sum.retries+s.retries
+	sum.seconds = sum.seconds + s.seconds
+	sum.retries = sum.retries + s.retries
 	for i, n := range s.cache {
 		sum.cache[i] += n
 	}
@@ -98,9 +99,11 @@ func (a *activity) collect(out chan<- prometheus.Metric, name string) {
 			Send(out, cacheTotal, prometheus.CounterValue, float64(a.cache[i]), name, outcome)
 		}
 	}
-	buckets, within := map[float64]uint64{}, uint64(0)
+	buckets := map[float64]uint64{}
+	within := uint64(0)
 	for i, bound := range bounds {
-		if within += a.total.buckets[i]; slices.Contains(exportedBounds, bound) {
+		within += a.total.buckets[i]
+		if slices.Contains(exportedBounds, bound) {
 			buckets[bound.Seconds()] = within
 		}
 	}

@@ -60,17 +60,21 @@ func (t *pathTable) add(site uint32, path string, s *sample) {
 	set.advance(s.at)
 	i := slices.Index(set.hashes[:], hash)
 	if i < 0 {
-		if i = slices.Index(set.scores[:], slices.Min(set.scores[:])); set.scores[i] > weight {
+		i = slices.Index(set.scores[:], slices.Min(set.scores[:]))
+		if set.scores[i] > weight {
 			set.scores[i] -= weight
 			return
 		}
-		set.hashes[i], set.scores[i], set.entries[i] = hash, 0, pathEntry{site: site, length: uint8(len(path))}
+		set.hashes[i] = hash
+		set.scores[i] = 0
+		set.entries[i] = pathEntry{site: site, length: uint8(len(path))}
 		copy(set.entries[i].text[:], path)
 	}
 	set.scores[i] += weight
 	c := &set.entries[i].periods[0]
 	c.requests++
-	c.sum, c.longest = c.sum+s.latency, max(c.longest, s.latency)
+	c.sum = c.sum + s.latency
+	c.longest = max(c.longest, s.latency)
 	if s.class == class5xx {
 		c.errors++
 	}
@@ -82,7 +86,8 @@ func (set *pathSet) advance(now time.Duration) {
 		for i := range set.entries {
 			e := &set.entries[i]
 			e.periods = [2]pathCounts{1: e.periods[0]}
-			if set.scores[i] /= 2; e.periods[1].requests == 0 {
+			set.scores[i] /= 2
+			if e.periods[1].requests == 0 {
 				set.scores[i] = 0
 			}
 		}

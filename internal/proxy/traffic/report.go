@@ -85,7 +85,8 @@ func (m *Meter) Recent(at time.Time) (rates status.RequestRates, failures []Fail
 		s.mu.Lock()
 		if s.activity != nil {
 			sum, failing := s.recent(now)
-			if merge(&all, &sum); failing {
+			merge(&all, &sum)
+			if failing {
 				failures = append(failures, Failure{s.name, s.errorPool, sum.classes[class5xx], sum.requests(), false})
 			} else if sum.unanswered >= leastErrors && 100*sum.unanswered >= unansweredPercent*sum.requests() {
 				failures = append(failures, Failure{s.name, s.errorPool, sum.unanswered, sum.requests(), true})
@@ -98,7 +99,8 @@ func (m *Meter) Recent(at time.Time) (rates status.RequestRates, failures []Fail
 
 // Sites returns the rates of at most limit sites, the failing ones and then the busiest, and how many it has left out.
 func (m *Meter) Sites(at time.Time, q Query, limit int) (list []status.SiteRates, more int) {
-	now, filter := at.Sub(m.started), route.ASCIIHost(q.Filter)
+	now := at.Sub(m.started)
+	filter := route.ASCIIHost(q.Filter)
 	list = []status.SiteRates{}
 	for _, s := range m.selected(q) {
 		if !strings.Contains(s.name, filter) {
@@ -134,7 +136,8 @@ func (m *Meter) selected(q Query) []*site {
 
 // Report returns the statistics that q selects, or nil if there is no such site.
 func (m *Meter) Report(at time.Time, q Query) *Report {
-	selected, now := m.selected(q), at.Sub(m.started)
+	selected := m.selected(q)
+	now := at.Sub(m.started)
 	if selected == nil {
 		return nil
 	}
@@ -150,7 +153,8 @@ func (m *Meter) Report(at time.Time, q Query) *Report {
 		if s.activity != nil {
 			sum, _ := s.recent(now)
 			merge(&all, &sum)
-			names[s.id], r.Requests = s.name, r.Requests+s.total.requests()
+			names[s.id] = s.name
+			r.Requests = r.Requests + s.total.requests()
 			for i := range r.History {
 				minute := s.history[(first+i)%historyMinutes]
 				r.History[i].Requests += uint64(minute.requests)

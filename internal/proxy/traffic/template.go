@@ -25,7 +25,8 @@ func (f *format) appendLine(b []byte, r *forward.Record) []byte {
 			continue
 		}
 		before := len(b)
-		if b = f.appendVariable(b, r, part); len(b) == before && !f.json {
+		b = f.appendVariable(b, r, part)
+		if len(b) == before && !f.json {
 			b = append(b, '-')
 		}
 	}
@@ -117,7 +118,8 @@ func appendNumber(b []byte, r *forward.Record, variable string) ([]byte, bool) {
 	case "server_s", "server_ms":
 		return appendDuration(b, variable, r.Total-r.Connect, r.ServerName != ""), true
 	case "server_status":
-		if n = int64(r.ServerStatus); n == 0 {
+		n = int64(r.ServerStatus)
+		if n == 0 {
 			return b, true
 		}
 	case "status":

@@ -23,7 +23,11 @@ func fullRecord() *forward.Record {
 	r.Client = netip.MustParseAddrPort("198.51.100.7:4000")
 	r.Route = &route.Request{Host: r.Request.Host, Path: "/cart", Query: "item=7", Header: r.Request.Header, Local: netip.MustParseAddrPort("192.0.2.1:443")}
 	r.Route.ResponseHeader = &message.Header{{Name: "Vary", Value: `a, "b`}}
-	r.User, r.ServerStatus, r.Retries, r.BytesIn, r.Err = "ann", 404, 2, 3, errors.New("cut")
+	r.User = "ann"
+	r.ServerStatus = 404
+	r.Retries = 2
+	r.BytesIn = 3
+	r.Err = errors.New("cut")
 	r.Connect = r.FirstByte / 4
 	return r
 }

@@ -30,10 +30,13 @@ func (b *budget) second(now time.Time) *second {
 func (b *budget) request(now time.Time) { b.second(now).requests++ }
 
 func (b *budget) retry(now time.Time) bool {
-	current, requests, retries := b.second(now), 0, 0
+	current := b.second(now)
+	requests := 0
+	retries := 0
 	for _, s := range b {
 		if age := current.at - s.at; age >= 0 && age < budgetSeconds {
-			requests, retries = requests+s.requests, retries+s.retries
+			requests = requests + s.requests
+			retries = retries + s.retries
 		}
 	}
 	if retries >= max(budgetFloor, requests*budgetPercent/100) {

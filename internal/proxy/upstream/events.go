@@ -19,21 +19,34 @@ func (s *Set) emitChange(p *Pool, c pool.Change) {
 	}
 	switch c.Kind {
 	case pool.ServerUp:
-		e.Kind, e.State, e.Message = status.KindServer, "UP", fmt.Sprintf("Server %s of pool %s is up", e.RealServer, p.name)
+		e.Kind = status.KindServer
+		e.State = "UP"
+		e.Message = fmt.Sprintf("Server %s of pool %s is up", e.RealServer, p.name)
 	case pool.ServerDown:
-		e.Kind, e.State, e.Message = status.KindServer, "DOWN", fmt.Sprintf("Server %s of pool %s is down", e.RealServer, p.name)
+		e.Kind = status.KindServer
+		e.State = "DOWN"
+		e.Message = fmt.Sprintf("Server %s of pool %s is down", e.RealServer, p.name)
 		e.Reason = downReason(p.servers[c.Server], s.states)
 	case pool.WeightChanged:
-		e.Kind, e.State = status.KindWeight, fmt.Sprint(c.To)
+		e.Kind = status.KindWeight
+		e.State = fmt.Sprint(c.To)
 		e.Message = fmt.Sprintf("The weight of server %s of pool %s changes from %d to %d", e.RealServer, p.name, c.From, c.To)
 	case pool.QuorumUp:
-		e.Kind, e.State, e.Message = status.KindVirtual, "UP", fmt.Sprintf("Pool %s has its quorum, with a weight of %d", p.name, c.Sum)
+		e.Kind = status.KindVirtual
+		e.State = "UP"
+		e.Message = fmt.Sprintf("Pool %s has its quorum, with a weight of %d", p.name, c.Sum)
 	case pool.QuorumDown, pool.QuorumMissing:
-		e.Kind, e.State, e.Message = status.KindVirtual, "DOWN", fmt.Sprintf("Pool %s has no quorum, with a weight of %d", p.name, c.Sum)
+		e.Kind = status.KindVirtual
+		e.State = "DOWN"
+		e.Message = fmt.Sprintf("Pool %s has no quorum, with a weight of %d", p.name, c.Sum)
 	case pool.SorryIn:
-		e.Kind, e.State, e.Message = status.KindSorry, "UP", fmt.Sprintf("The sorry server of pool %s serves", p.name)
+		e.Kind = status.KindSorry
+		e.State = "UP"
+		e.Message = fmt.Sprintf("The sorry server of pool %s serves", p.name)
 	case pool.SorryOut:
-		e.Kind, e.State, e.Message = status.KindSorry, "DOWN", fmt.Sprintf("The sorry server of pool %s stops serving", p.name)
+		e.Kind = status.KindSorry
+		e.State = "DOWN"
+		e.Message = fmt.Sprintf("The sorry server of pool %s stops serving", p.name)
 	}
 	if e.State == "DOWN" && e.Kind != status.KindSorry {
 		e.Level = slog.LevelWarn
@@ -48,7 +61,9 @@ func (s *Server) emitRefusing(refuses bool) {
 	e := status.Event{Kind: status.KindServer, State: "UP", VirtualServer: s.pool.name, RealServer: s.address}
 	e.Message = fmt.Sprintf("Server %s of pool %s accepts connections again", s.address, s.pool.name)
 	if refuses {
-		e.State, e.Level, e.Reason = "DOWN", slog.LevelWarn, refusingReason
+		e.State = "DOWN"
+		e.Level = slog.LevelWarn
+		e.Reason = refusingReason
 		e.Message = fmt.Sprintf("Server %s of pool %s is avoided", s.address, s.pool.name)
 	}
 	s.pool.emit(e)
@@ -57,7 +72,8 @@ func (s *Server) emitRefusing(refuses bool) {
 // emitStanding emits the event for a change by passive health. The caller holds Pool.mu.
 func (s *Server) emitStanding(state, what, reason string) {
 	e := status.Event{Kind: status.KindServer, State: state, VirtualServer: s.pool.name, RealServer: s.address, Reason: reason}
-	if e.Message = fmt.Sprintf("Server %s of pool %s %s", s.address, s.pool.name, what); state == "DOWN" {
+	e.Message = fmt.Sprintf("Server %s of pool %s %s", s.address, s.pool.name, what)
+	if state == "DOWN" {
 		e.Level = slog.LevelWarn
 	}
 	s.pool.emit(e)
@@ -73,7 +89,10 @@ func (s *Server) failingReason() string {
 func (s *Set) emitName(host string, n *name) {
 	e := status.Event{Kind: KindName, State: "RESOLVED", RealServer: host, Message: fmt.Sprintf("%s has the addresses %v", host, n.addrs)}
 	if n.err != nil {
-		e.State, e.Level, e.Reason, e.Message = "FAILED", slog.LevelWarn, n.err.Error(), "Can't resolve "+host
+		e.State = "FAILED"
+		e.Level = slog.LevelWarn
+		e.Reason = n.err.Error()
+		e.Message = "Can't resolve " + host
 	}
 	s.options.Emit(e)
 }

@@ -32,8 +32,12 @@ func (s *Set) foundBlocks(p *Pool) []model.Server {
 	for i, f := range p.found {
 		blocks[i] = d.Server
 		b := &blocks[i]
-		b.Host, b.Port, b.Checks, b.Found = f.Addr.Addr().String(), f.Addr.Port(), checks, true
-		if b.Leaving = f.Leaving; f.HasWeight {
+		b.Host = f.Addr.Addr().String()
+		b.Port = f.Addr.Port()
+		b.Checks = checks
+		b.Found = true
+		b.Leaving = f.Leaving
+		if f.HasWeight {
 			b.Weight = int(f.Weight)
 		}
 	}

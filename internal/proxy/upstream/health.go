@@ -62,7 +62,8 @@ func (s *Set) applyQueued() {
 	changed := map[*Pool]bool{}
 	for _, r := range reports {
 		for _, p := range s.users[r.Key] { // none if a reload has removed the check
-			s.states[r.Key], changed[p] = r.State, true
+			s.states[r.Key] = r.State
+			changed[p] = true
 		}
 	}
 	for p := range changed {
@@ -82,7 +83,8 @@ func (s *Set) evaluate() {
 func (s *Set) evaluatePool(p *Pool, servers []*Server, sorry *Server) {
 	now := time.Now()
 	was := pool.State{Quorum: p.quorum, Sorry: p.sorryServes, Servers: make([]pool.ServerState, len(servers))}
-	verdicts, ramps := make([]pool.Verdict, len(servers)), make([]int, len(servers))
+	verdicts := make([]pool.Verdict, len(servers))
+	ramps := make([]int, len(servers))
 	for i, server := range servers {
 		o := s.override(server)
 		verdicts[i] = pool.Verdict{Alive: true, Leaving: server.settings.Leaving, Override: pool.Override{Disabled: o.Disabled, Weight: o.Weight}}
@@ -93,23 +95,28 @@ func (s *Set) evaluatePool(p *Pool, servers []*Server, sorry *Server) {
 		ramps[i], server.rampStart = pool.Ramp(now, server.rampStart, server.settings.SlowStart, server.state, verdicts[i].Alive)
 		s.ramping = s.ramping || ramps[i] > 0
 	}
-	if p.virtual.Sorry = nil; sorry != nil {
+	p.virtual.Sorry = nil
+	if sorry != nil {
 		p.virtual.Sorry = &config.RealServer{}
 	}
 	is, changes := pool.Next(&p.virtual, was, verdicts)
 	if is.Quorum != p.quorum || p.since.IsZero() {
 		p.since = now
 	}
-	p.quorum, p.sum = is.Quorum, is.Sum
+	p.quorum = is.Quorum
+	p.sum = is.Sum
 
 	p.mu.Lock()
 	p.setServers(servers, sorry)
 	p.sorryServes = is.Sorry
 	for i, server := range servers {
-		server.state, server.backup = is.Servers[i], server.settings.Backup
+		server.state = is.Servers[i]
+		server.backup = server.settings.Backup
 		server.takesCookies = server.state.Alive && !server.settings.Leaving && !Out(s.override(server))
-		if server.share = int64(server.state.Weight) * int64(cmp.Or(ramps[i], fullShare)); !server.state.Alive || server.share == 0 {
-			server.share, server.credit = 0, 0
+		server.share = int64(server.state.Weight) * int64(cmp.Or(ramps[i], fullShare))
+		if !server.state.Alive || server.share == 0 {
+			server.share = 0
+			server.credit = 0
 		}
 		server.followChecks()
 		server.rise(now)
@@ -144,7 +151,9 @@ func (p *Pool) setServers(servers []*Server, sorry *Server) {
 			}
 		}
 	}
-	p.servers, p.sorry, p.all = servers, sorry, all
+	p.servers = servers
+	p.sorry = sorry
+	p.all = all
 }
 
 // downReason returns why the first of a server's failing checks fails.

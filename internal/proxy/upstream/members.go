@@ -18,7 +18,8 @@ func (s *Set) rebuild() {
 	for i, p := range s.pools {
 		members[i] = s.members(p, states)
 	}
-	s.states, s.ramping = states, false
+	s.states = states
+	s.ramping = false
 	for i, p := range s.pools {
 		s.evaluatePool(p, members[i], s.sorry(p))
 	}
@@ -72,7 +73,8 @@ func (s *Set) endpoints(block *model.Server) (all []netip.AddrPort) {
 // setChecks points a server's checks at its address. A new check of a known server starts with that server's health, so
 // that a reload neither revives a dead server nor drops a live one.
 func (s *Set) setChecks(server *Server, states map[checker.Key]checker.State) {
-	server.checks, server.keys = slices.Clone(server.settings.Checks), nil
+	server.checks = slices.Clone(server.settings.Checks)
+	server.keys = nil
 	for i := range server.checks {
 		c := &server.checks[i]
 		if !c.Addr.Addr().IsValid() {
@@ -89,7 +91,8 @@ func (s *Set) setChecks(server *Server, states map[checker.Key]checker.State) {
 			startsDown := c.StartDown || server.settings.Found && s.started
 			state.Up = server.state.Alive || !server.state.Known && !startsDown
 		}
-		states[key], server.keys = state, append(server.keys, key)
+		states[key] = state
+		server.keys = append(server.keys, key)
 		s.users[key] = append(s.users[key], server.pool)
 	}
 }
@@ -100,7 +103,8 @@ func (s *Set) sorry(p *Pool) *Server {
 	if block == nil || len(s.endpoints(block)) == 0 {
 		return nil
 	}
-	addr, server := s.endpoints(block)[0], p.sorry
+	addr := s.endpoints(block)[0]
+	server := p.sorry
 	if server == nil || server.address != addressOf(block, addr) || server.Host != block.Host {
 		server = s.newServer(p, block, addr)
 	}

@@ -126,10 +126,12 @@ func (s *Set) record(found map[string]answer) (changed bool) {
 		}
 		moved := a.err == nil && !slices.Equal(n.addrs, a.addrs)
 		if moved {
-			n.addrs, changed = a.addrs, true
+			n.addrs = a.addrs
+			changed = true
 		}
 		toggled := (a.err == nil) != (n.err == nil)
-		if n.err = a.err; toggled {
+		n.err = a.err
+		if toggled {
 			n.since = time.Now()
 		}
 		if moved || toggled {

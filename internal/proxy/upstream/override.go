@@ -54,13 +54,19 @@ func (s *Set) Override(q status.ServerQuery, cause status.Cause, change func(sta
 		for _, id := range p.match(q.RealServer, next) {
 			was := next[id]
 			is := change(was)
-			is.By, is.Reason, is.At = cause.By, cause.Reason, time.Now()
+			is.By = cause.By
+			is.Reason = cause.Reason
+			is.At = time.Now()
 			e := overrideEvent(id, "SET", "is set: "+is.Text())
-			if next[id] = is; is.Empty() {
+			next[id] = is
+			if is.Empty() {
 				delete(next, id)
 				e = overrideEvent(id, "CLEARED", "is cleared, it was: "+was.Text())
 			}
-			if e.By, e.From, e.Reason = cause.By, cause.From, cause.Reason; !is.Empty() || !was.Empty() {
+			e.By = cause.By
+			e.From = cause.From
+			e.Reason = cause.Reason
+			if !is.Empty() || !was.Empty() {
 				events = append(events, e)
 			}
 			found = append(found, id)
@@ -96,7 +102,8 @@ func (p *Pool) match(text string, overrides Overrides) (ids []status.ServerID) {
 		}
 		for _, server := range p.servers {
 			id := p.id(server.address)
-			if _, has := overrides[id]; server.settings.Address() != name.RealServer {
+			_, has := overrides[id]
+			if server.settings.Address() != name.RealServer {
 				continue
 			} else if byName && has {
 				add(id)

@@ -72,32 +72,40 @@ func (s *Server) Succeed(began time.Time) {
 }
 
 func (s *Server) acquit() {
-	s.streak, s.out = 0, time.Time{}
+	s.streak = 0
+	s.out = time.Time{}
 	s.suspect.Store(false)
 }
 
 // Fail records that the server has failed a request that it got at the given time. fault completes "the request ...".
 func (s *Server) Fail(began time.Time, fault string) {
-	p, now := s.pool, time.Now()
+	p := s.pool
+	now := time.Now()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if began.Before(s.from) {
 		return
 	}
 	s.suspect.Store(true)
-	s.streak, s.fault = s.streak+1, fault
+	s.streak = s.streak + 1
+	s.fault = fault
 	if p.Config().Passive == nil {
 		s.from = now
 	}
 	switch in, out := p.othersThan(s); {
 	case s.isOut() && s.early: // the request may be one that fails everywhere
-		s.from, s.tried, s.early = now, now, false
+		s.from = now
+		s.tried = now
+		s.early = false
 	case s.isOut():
-		s.from, s.tried, s.doublings = now, now, min(s.doublings+1, mostDoublings)
+		s.from = now
+		s.tried = now
+		s.doublings = min(s.doublings+1, mostDoublings)
 	case !s.failing():
 	case !p.spares(s): // it must stay although it fails, so those that are out may be better
 		for _, other := range p.servers {
-			other.tried, other.early = time.Time{}, true
+			other.tried = time.Time{}
+			other.early = true
 		}
 	case p.Config().Passive != nil && in > out:
 		s.leave(now)
@@ -118,10 +126,14 @@ func (s *Server) failing() bool { return s.streak >= s.pool.passive().Failures &
 
 // leave takes the server out: for longer if it has returned only recently.
 func (s *Server) leave(now time.Time) {
-	if s.doublings = min(s.doublings+1, mostDoublings); now.Sub(s.back) > s.pool.passive().Time<<mostDoublings {
+	s.doublings = min(s.doublings+1, mostDoublings)
+	if now.Sub(s.back) > s.pool.passive().Time<<mostDoublings {
 		s.doublings = 0
 	}
-	s.out, s.from, s.tried, s.early = now, now, now, false
+	s.out = now
+	s.from = now
+	s.tried = now
+	s.early = false
 	s.ejections++
 	s.emitStanding("DOWN", "is left out", s.failingReason())
 }
@@ -175,7 +187,8 @@ func (s *Server) rise(now time.Time) {
 
 // limitShare keeps the server's share within a part of its weight, but at least a tenth.
 func (s *Server) limitShare(part float64) {
-	if s.rising = part < 1; s.rising {
+	s.rising = part < 1
+	if s.rising {
 		s.share = min(s.share, int64(s.state.Weight)*int64(max(part, 0.1)*fullShare))
 	}
 }

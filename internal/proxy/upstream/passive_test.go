@@ -21,7 +21,8 @@ func watched(n int) model.Pool {
 // play has things happen to the servers: in "a- b+ c! d?", a fails a request, b answers one, c is blamed and d refuses.
 func play(p *Pool, script string) {
 	for step := range strings.FieldsSeq(script) {
-		switch s := p.all[min(int(step[0]-'a'), len(p.all)-1)]; step[1] {
+		s := p.all[min(int(step[0]-'a'), len(p.all)-1)]
+		switch step[1] {
 		case '-':
 			s.Fail(time.Now(), "timed out")
 		case '+':
@@ -97,7 +98,8 @@ func TestOneCrashCountsOnceWithoutKeyword(t *testing.T) {
 func TestTrials(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, p := start(watched(2))
-		a, early := p.servers[0], time.Now()
+		a := p.servers[0]
+		early := time.Now()
 		// untilTrial sends two requests a second, and returns the time until a gets one.
 		untilTrial := func(r Request) string {
 			since := time.Now()
@@ -154,7 +156,8 @@ func TestReturnIsSlow(t *testing.T) {
 		s.Set([]model.Pool{settings})
 		events = nil
 		go s.Run(t.Context())
-		p, got := s.Pool("web"), ""
+		p := s.Pool("web")
+		got := ""
 		play(p, "a- a- a+")
 		for range 3 {
 			pool, _ := s.PoolStatus("web")

@@ -119,7 +119,8 @@ func TestConsistentHash(t *testing.T) {
 func TestOrderOfLastResorts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		settings := web(model.RoundRobin, 1, 1)
-		settings.Servers[1].Backup, settings.Sorry = true, sorryServer
+		settings.Servers[1].Backup = true
+		settings.Sorry = sorryServer
 		s, p := start(settings)
 		expect(t, "all well", picks(p, 2, Request{}), "aa")
 		expect(t, "a retry", picks(p, 1, Request{Tried: p.servers[:1]}), "b")
@@ -147,8 +148,10 @@ func TestOrderOfLastResorts(t *testing.T) {
 func TestQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		settings := web(model.RoundRobin, 1, 1)
-		settings.Servers[0].MaxConn, settings.Servers[1].Backup = 1, true
-		settings.Queue, settings.QueueTimeout = 3, time.Minute
+		settings.Servers[0].MaxConn = 1
+		settings.Servers[1].Backup = true
+		settings.Queue = 3
+		settings.QueueTimeout = time.Minute
 		_, p := start(settings)
 		held := pick(t, p, Request{})
 		leaves, leave := context.WithCancel(t.Context())

@@ -54,14 +54,16 @@ func (p *Pool) dispatch(all bool) {
 	}
 	now := time.Now()
 	for next := p.queue.Front(); next != nil; {
-		element, w := next, next.Value.(*waiter)
+		element := next
+		w := next.Value.(*waiter)
 		next = element.Next()
 		s, err := p.take(&w.request, now)
 		if err == ErrFull {
 			continue
 		}
 		p.queue.Remove(element)
-		w.server, w.err = s, err
+		w.server = s
+		w.err = err
 		close(w.done)
 		if s != nil && !all {
 			return

@@ -21,7 +21,9 @@ const (
 func (s *Server) setRefusing(refused bool) (changed bool) {
 	changed = refused == s.refusing.IsZero()
 	if !refused {
-		s.refusing, s.avoidUntil, s.refusal = time.Time{}, time.Time{}, ""
+		s.refusing = time.Time{}
+		s.avoidUntil = time.Time{}
+		s.refusal = ""
 		return changed
 	}
 	now := time.Now()

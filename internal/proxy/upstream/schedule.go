@@ -26,7 +26,8 @@ func (p *Pool) schedule(servers []*Server, key string) *Server {
 
 // roundRobin is smooth weighted round robin: the weights 5, 1 and 1 give a a b a c a a.
 func roundRobin(servers []*Server) *Server {
-	best, total := servers[0], int64(0)
+	best := servers[0]
+	total := int64(0)
 	for _, s := range servers {
 		s.credit += s.share
 		total += s.share
@@ -54,7 +55,9 @@ func weightedRandom(servers []*Server) *Server {
 func leastActive(servers []*Server) []*Server {
 	least := servers[:1]
 	for _, s := range servers[1:] {
-		switch mine, best := int64(s.active)*least[0].share, int64(least[0].active)*s.share; {
+		mine := int64(s.active) * least[0].share
+		best := int64(least[0].active) * s.share
+		switch {
 		case mine < best:
 			least = append(least[:0], s)
 		case mine == best:
@@ -68,11 +71,13 @@ func leastActive(servers []*Server) []*Server {
 // nodes agree, and a change of one server moves keys only to or from that server.
 func rendezvous(servers []*Server, key string) *Server {
 	hash := xxhash.Sum64String(key)
-	best, highest := servers[0], 0.0
+	best := servers[0]
+	highest := 0.0
 	for _, s := range servers {
 		uniform := (float64(mix(hash^s.seed)>>12) + 0.5) / (1 << 52)
 		if score := float64(s.share) / -math.Log(uniform); score > highest {
-			best, highest = s, score
+			best = s
+			highest = score
 		}
 	}
 	return best

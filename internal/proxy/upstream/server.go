@@ -56,7 +56,8 @@ func (s *Set) newServer(p *Pool, block *model.Server, addr netip.AddrPort) *Serv
 	server := &Server{Addr: addr, Host: block.Host, Socket: block.Socket, pool: p, address: addressOf(block, addr), gone: make(chan struct{})}
 	server.seed = xxhash.Sum64String(server.address)
 	if since, ok := s.options.Memory.Refusing[p.name+" "+server.address]; ok {
-		server.refusing, server.avoidUntil = since, time.Now().Add(avoidFor)
+		server.refusing = since
+		server.avoidUntil = time.Now().Add(avoidFor)
 	}
 	return server
 }

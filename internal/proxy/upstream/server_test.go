@@ -22,7 +22,9 @@ func TestFirstFillsServersInTurn(t *testing.T) {
 
 func TestOneBackup(t *testing.T) {
 	settings := checked(web(model.RoundRobin, 1, 1, 1, 1), time.Hour)
-	settings.OneBackup, settings.Servers[2].Backup, settings.Servers[3].Backup = true, true, true
+	settings.OneBackup = true
+	settings.Servers[2].Backup = true
+	settings.Servers[3].Backup = true
 	s, p := start(settings)
 	got := ""
 	for _, server := range p.servers {
@@ -55,7 +57,8 @@ func TestAfterDown(t *testing.T) {
 
 func TestMissingSocketIsNamed(t *testing.T) {
 	settings := web(model.RoundRobin)
-	settings.Sorry, settings.Servers = &model.Server{Socket: "/sorry"}, []model.Server{{Socket: t.TempDir() + "/s", Weight: 1}}
+	settings.Sorry = &model.Server{Socket: "/sorry"}
+	settings.Servers = []model.Server{{Socket: t.TempDir() + "/s", Weight: 1}}
 	s, p := start(settings)
 	play(p, "a?")
 	p.servers[0].probe(t.Context())

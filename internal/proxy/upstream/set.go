@@ -99,7 +99,8 @@ func (s *Set) Set(pools []model.Pool) {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	old, byName := s.pools, make(map[string]*Pool, len(pools))
+	old := s.pools
+	byName := make(map[string]*Pool, len(pools))
 	s.pools = make([]*Pool, len(pools))
 	for i := range pools {
 		p := s.current(pools[i].Name)
@@ -107,7 +108,8 @@ func (s *Set) Set(pools []model.Pool) {
 			p = &Pool{name: pools[i].Name, emit: s.options.Emit, returned: &s.returned}
 		}
 		p.settings.Store(&pools[i])
-		s.pools[i], byName[p.name] = p, p
+		s.pools[i] = p
+		byName[p.name] = p
 	}
 	s.keepNames(hosts, found)
 	s.rebuild()

@@ -56,7 +56,8 @@ func TestCookie(t *testing.T) {
 func TestQuorumAndReload(t *testing.T) {
 	settings := func(delay time.Duration) model.Pool {
 		p := checked(web(model.RoundRobin, 1, 1), delay)
-		p.Quorum, p.Sorry = 2, sorryServer
+		p.Quorum = 2
+		p.Sorry = sorryServer
 		return p
 	}
 	s, p := start(settings(time.Second))

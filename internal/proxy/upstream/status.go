@@ -141,12 +141,19 @@ func (s *Set) serverStatus(server *Server, states map[checker.Key]checker.State,
 	case !ss.Alive:
 		ss.Reason = cmp.Or(downReason(server, states), downReason(server, s.states))
 	case ss.Refusing:
-		ss.Alive, ss.Weight, ss.Reason, ss.Since = false, 0, refusingReason, server.refusing
+		ss.Alive = false
+		ss.Weight = 0
+		ss.Reason = refusingReason
+		ss.Since = server.refusing
 		if server.refusal != "" {
 			ss.Reason += ": " + server.refusal
 		}
 	case server.isOut():
-		ss.Alive, ss.Weight, ss.Reason, ss.Since, ss.SlowStart = false, 0, server.failingReason(), server.out, false
+		ss.Alive = false
+		ss.Weight = 0
+		ss.Reason = server.failingReason()
+		ss.Since = server.out
+		ss.SlowStart = false
 		ss.LeftOut = &LeftOut{Failures: server.streak, NextTrial: server.nextTrial()}
 		if now := time.Now(); ss.LeftOut.NextTrial.Before(now) {
 			ss.LeftOut.NextTrial = now

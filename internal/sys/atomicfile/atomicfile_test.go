@@ -18,7 +18,8 @@ func TestReplace(t *testing.T) {
 		link = "link -> file"
 		old  = "file -rw-rw-rw- old"
 	)
-	text, errFull := []byte("new"), errors.New("disk full")
+	text := []byte("new")
+	errFull := errors.New("disk full")
 	for _, row := range []struct {
 		name    string
 		do      func() error

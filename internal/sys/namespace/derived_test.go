@@ -47,7 +47,8 @@ func TestKernelSocket(t *testing.T) {
 	if inode, ok := kernelSocket(others); ok {
 		t.Errorf("took %d for the kernel's routing socket", inode)
 	}
-	if inode, ok := kernelSocket(others + "0000000000000000 0   0   00000000 0   0   0   2   0   4294967295\n"); !ok || inode != 1<<32-1 {
+	inode, ok := kernelSocket(others + "0000000000000000 0   0   00000000 0   0   0   2   0   4294967295\n")
+	if !ok || inode != 1<<32-1 {
 		t.Errorf("got %d, %t", inode, ok)
 	}
 }

@@ -48,7 +48,8 @@ func Set(l Level) error {
 			if done[thread.Name()] {
 				continue
 			}
-			done[thread.Name()], more = true, true
+			done[thread.Name()] = true
+			more = true
 			id, _ := strconv.Atoi(thread.Name()) // the kernel lists only numbers
 			if err := unix.SchedSetAttr(id, &attr, 0); err != nil && !errors.Is(err, unix.ESRCH) {
 				return os.NewSyscallError("sched_setattr", err)
@@ -78,7 +79,8 @@ func Start(start func() error) error {
 	}
 	runtime.LockOSThread() // the runtime then starts no threads from this one, which the flag would reset too
 	defer runtime.UnlockOSThread()
-	if attr, err := unix.SchedGetAttr(0, 0); err == nil && (attr.Priority > original.Priority || attr.Nice < original.Nice) {
+	attr, err := unix.SchedGetAttr(0, 0)
+	if err == nil && (attr.Priority > original.Priority || attr.Nice < original.Nice) {
 		reset := *attr
 		reset.Flags |= unix.SCHED_FLAG_RESET_ON_FORK
 		if err := unix.SchedSetAttr(0, &reset, 0); err != nil {

@@ -45,7 +45,8 @@ func TestSet(t *testing.T) {
 	must.NoError(t, child.Process.Kill())
 	_ = child.Wait()
 	for _, thread := range must.Get(os.ReadDir("/proc/self/task")) {
-		if attr, err := unix.SchedGetAttr(must.Get(strconv.Atoi(thread.Name())), 0); err == nil && (attr.Nice > -3 || attr.Flags != 0) {
+		attr, err := unix.SchedGetAttr(must.Get(strconv.Atoi(thread.Name())), 0)
+		if err == nil && (attr.Nice > -3 || attr.Flags != 0) {
 			t.Errorf("thread %s has %+v", thread.Name(), attr)
 		}
 	}
@@ -60,13 +61,15 @@ func TestLockMemory(t *testing.T) {
 	reserved := must.Get(unix.Mmap(-1, 0, 64<<20, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS))
 	defer unix.Munmap(reserved) //nolint:errcheck // the test is over
 	before := kib("VmRSS")
-	if err := LockMemory(true); os.Geteuid() != 0 {
+	err := LockMemory(true)
+	if os.Geteuid() != 0 {
 		t.Skipf("it needs CAP_IPC_LOCK: %v", err)
 	}
 	if locked, grown := kib("VmLck"), kib("VmRSS")-before; locked == 0 || grown > 32<<10 {
 		t.Errorf("%d KiB are locked, and %d KiB more are in RAM", locked, grown)
 	}
-	if must.NoError(t, LockMemory(false)); kib("VmLck") != 0 {
+	must.NoError(t, LockMemory(false))
+	if kib("VmLck") != 0 {
 		t.Error("the memory stays locked")
 	}
 }

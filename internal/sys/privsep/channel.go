@@ -93,7 +93,8 @@ func (c *channel) receive(maxFiles int) (m message, fds []int, err error) {
 		return m, nil, errTooLarge
 	}
 	data := make([]byte, size)
-	if _, err = io.ReadFull(c, data); err == nil {
+	_, err = io.ReadFull(c, data)
+	if err == nil {
 		err = decode(data, &m)
 	}
 	if m.Files > maxFiles {
@@ -110,7 +111,8 @@ func (c *channel) receive(maxFiles int) (m message, fds []int, err error) {
 	}
 	if err != nil || len(fds) != m.Files {
 		closeAll(filesOf(fds, ""))
-		fds, m.Err = nil, errorOf(unix.EMFILE)
+		fds = nil
+		m.Err = errorOf(unix.EMFILE)
 	}
 	return m, fds, err
 }

@@ -38,7 +38,8 @@ func (d *decoder) length() int {
 
 func (d *decoder) bytes() (b []byte) {
 	n := d.length()
-	b, d.data = d.data[:n:n], d.data[n:]
+	b = d.data[:n:n]
+	d.data = d.data[n:]
 	return b
 }
 
@@ -85,7 +86,8 @@ func (d *decoder) composite(v reflect.Value) {
 	case reflect.Map:
 		v.Set(reflect.MakeMap(v.Type()))
 		for range d.length() {
-			key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
+			key := reflect.New(v.Type().Key()).Elem()
+			value := reflect.New(v.Type().Elem()).Elem()
 			d.value(key)
 			d.value(value)
 			v.SetMapIndex(key, value)

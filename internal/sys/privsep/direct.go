@@ -31,19 +31,22 @@ func OpenDirect(root, name string) (fd int, err error) {
 	if !isDirect(root, name) {
 		return -1, ErrIndirect
 	}
-	whole, folder := root+name, unix.AT_FDCWD
+	whole := root + name
+	folder := unix.AT_FDCWD
 	for start, end := 0, len(root)+1; ; start, end = end+1, end+1 {
 		flags := unix.O_PATH | unix.O_DIRECTORY
 		if n := strings.IndexByte(whole[end:], '/'); n >= 0 {
 			end += n
 		} else {
-			end, flags = len(whole), readFlags
+			end = len(whole)
+			flags = readFlags
 		}
 		fd, err = unix.Openat(folder, whole[start:end], flags|unix.O_NOFOLLOW|unix.O_CLOEXEC, 0)
 		if folder != unix.AT_FDCWD {
 			unix.Close(folder)
 		}
-		if folder = fd; err != nil {
+		folder = fd
+		if err != nil {
 			return -1, directError(err)
 		} else if end == len(whole) {
 			return fd, nil

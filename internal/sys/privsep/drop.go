@@ -55,7 +55,8 @@ func Drop(to User) (warning string, _ error) {
 	if os.Geteuid() == 0 {
 		warning = "keeps user ID 0, so it can open root's files: allow CAP_SETUID, CAP_SETGID and a second user ID"
 	}
-	header, none := &unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &[2]unix.CapUserData{}
+	header := &unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
+	none := &[2]unix.CapUserData{}
 	_, _, errno := syscall.AllThreadsSyscall(unix.SYS_CAPSET, uintptr(unsafe.Pointer(header)), uintptr(unsafe.Pointer(none)), 0)
 	switch errno {
 	case unix.ENOTSUP: // with cgo, only the change of user drops them

@@ -103,7 +103,8 @@ func (e *encoder) composite(v reflect.Value) {
 		}
 	case reflect.Pointer:
 		earlier := e.pointers[v.Interface()]
-		if e.number(earlier); earlier == 0 {
+		e.number(earlier)
+		if earlier == 0 {
 			e.pointers[v.Interface()] = uint64(len(e.pointers) + 1)
 			e.value(v.Elem())
 		}

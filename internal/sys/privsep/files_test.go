@@ -35,7 +35,8 @@ func withHelper(t *testing.T, script string, rights map[string]Rights) {
 		must.Get(unix.SetfsuidRetUid(0))
 		runtime.UnlockOSThread()
 		helper.Close()
-		helper, input.Open = nil, os.Open
+		helper = nil
+		input.Open = os.Open
 	})
 }
 

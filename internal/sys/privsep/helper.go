@@ -15,7 +15,10 @@ type Helper[S any] struct {
 
 // Start starts a helper, which ends with this process. It shares our environment, folder and standard streams.
 func (h Helper[S]) Start(settings S) (*Process, error) {
-	return start(context.Background(), h.Name, &settings, func(cmd *exec.Cmd) { cmd.Stdin, cmd.Stdout = os.Stdin, os.Stdout })
+	return start(context.Background(), h.Name, &settings, func(cmd *exec.Cmd) {
+		cmd.Stdin = os.Stdin
+		cmd.Stdout = os.Stdout
+	})
 }
 
 func (h Helper[S]) name() string { return h.Name }

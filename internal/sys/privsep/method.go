@@ -21,7 +21,8 @@ type Handlers map[string]func(ctx context.Context, body []byte, files []*os.File
 // Call calls the method in a child, which gets copies of the files. When ctx ends, so does the handler's context.
 func (m Method[In, Out]) Call(ctx context.Context, p *Process, in In, files ...*os.File) (out Out, err error) {
 	r, err := p.call(ctx, string(m), &in, files)
-	if closeAll(filesOf(r.fds, "")); err == nil {
+	closeAll(filesOf(r.fds, ""))
+	if err == nil {
 		err = decode(r.Body, &out)
 	}
 	return out, err

@@ -50,12 +50,14 @@ func start(ctx context.Context, name string, settings any, adjust func(*exec.Cmd
 	cmd := &exec.Cmd{Path: "/proc/self/exe", Args: []string{name, childFlag}, Stderr: os.Stderr, ExtraFiles: ends[1:]}
 	adjust(cmd)
 	p := &Process{name: name, cmd: cmd, exited: make(chan struct{}), pending: map[uint64]chan reply{}}
-	if p.channel, err = newChannel(ends[0]); err == nil {
+	p.channel, err = newChannel(ends[0])
+	if err == nil {
 		if err = priority.Start(cmd.Start); err != nil {
 			p.channel.Close()
 		}
 	}
-	if ends[1].Close(); err != nil {
+	ends[1].Close()
+	if err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)
 	}
 	p.alive, p.end = context.WithCancelCause(context.Background())
@@ -110,7 +112,8 @@ func (p *Process) call(ctx context.Context, method string, in any, files []*os.F
 	defer func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		if delete(p.pending, id); len(replies) > 0 {
+		delete(p.pending, id)
+		if len(replies) > 0 {
 			closeAll(filesOf((<-replies).fds, ""))
 		}
 	}()

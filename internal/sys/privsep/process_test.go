@@ -87,7 +87,8 @@ func TestWorkerInNamespaceWithOneUser(t *testing.T) {
 	var log strings.Builder
 	p := must.Get(start(t.Context(), testWorker.Name, &workerSettings[string]{"hello", time.Minute}, func(cmd *exec.Cmd) {
 		root := []syscall.SysProcIDMap{{Size: 1}}
-		cmd.Stderr, cmd.SysProcAttr = &log, &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWUSER, UidMappings: root, GidMappings: root}
+		cmd.Stderr = &log
+		cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWUSER, UidMappings: root, GidMappings: root}
 	}))
 	want := "keeps its capabilities"
 	if _, _, withCgo := syscall.AllThreadsSyscall(unix.SYS_GETPID, 0, 0, 0); withCgo == 0 {

@@ -55,7 +55,8 @@ func (p Policy) openFrom(at int, path string, flags int, mode os.FileMode) (*os.
 		case links == maxLinks:
 			return nil, unix.ELOOP
 		default:
-			links, rest = links+1, append(steps(target), rest...)
+			links = links + 1
+			rest = append(steps(target), rest...)
 		}
 	}
 	return openAt(unix.AT_FDCWD, pathOf(at), flags, mode)
@@ -85,14 +86,16 @@ func (p Policy) step(at int, name string) (fd int, target string, err error) {
 		return -1, "", err
 	}
 	var entry unix.Stat_t
-	if err = unix.Fstat(fd, &entry); err == nil && entry.Mode&unix.S_IFMT != unix.S_IFLNK {
+	err = unix.Fstat(fd, &entry)
+	if err == nil && entry.Mode&unix.S_IFMT != unix.S_IFLNK {
 		return fd, "", nil
 	}
 	defer unix.Close(fd)
 	var system unix.Statfs_t
 	var folder unix.Stat_t
 	const shared = unix.S_ISVTX | unix.S_IWOTH
-	switch err = cmp.Or(err, unix.Fstatfs(fd, &system), unix.Fstatat(at, ".", &folder, 0)); {
+	err = cmp.Or(err, unix.Fstatfs(fd, &system), unix.Fstatat(at, ".", &folder, 0))
+	switch {
 	case err != nil:
 		return -1, "", err
 	case p.trail != nil && system.Type == unix.PROC_SUPER_MAGIC: // it may lead into another mount namespace

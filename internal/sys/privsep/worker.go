@@ -42,7 +42,9 @@ func (w Worker[S]) Start(settings S, timeout time.Duration) (*Process, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	p, err := start(ctx, w.Name, &workerSettings[S]{settings, timeout}, func(cmd *exec.Cmd) {
-		cmd.Dir, cmd.Env, cmd.SysProcAttr = "/", []string{}, &syscall.SysProcAttr{Setsid: true}
+		cmd.Dir = "/"
+		cmd.Env = []string{}
+		cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 		for _, variable := range os.Environ() { // the others may hold secrets
 			switch name, _, _ := strings.Cut(variable, "="); name {
 			case "GODEBUG", "GOGC", "GOMAXPROCS", "GOMEMLIMIT", "GORACE", "GOTRACEBACK":

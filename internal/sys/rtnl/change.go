@@ -49,11 +49,14 @@ func parse(m syscall.NetlinkMessage) Change {
 	c := Change{Deleted: m.Header.Type%4 == unix.RTM_DELLINK%4}
 	switch m.Header.Type &^ 3 {
 	case unix.RTM_NEWLINK:
-		c.Kind, c.Link = Link, index(m.Data)
+		c.Kind = Link
+		c.Link = index(m.Data)
 	case unix.RTM_NEWADDR:
-		c.Kind, c.Link = Address, index(m.Data)
+		c.Kind = Address
+		c.Link = index(m.Data)
 		// On a point-to-point link IFA_ADDRESS is the peer's. IPv6 has IFA_LOCAL only there.
-		if c.Addr = address(m.Data, unix.SizeofIfAddrmsg, unix.IFA_LOCAL); !c.Addr.IsValid() {
+		c.Addr = address(m.Data, unix.SizeofIfAddrmsg, unix.IFA_LOCAL)
+		if !c.Addr.IsValid() {
 			c.Addr = address(m.Data, unix.SizeofIfAddrmsg, unix.IFA_ADDRESS)
 		}
 	case unix.RTM_NEWROUTE:
@@ -61,11 +64,14 @@ func parse(m syscall.NetlinkMessage) Change {
 	case unix.RTM_NEWRULE:
 		c.Kind = Rule
 	case unix.RTM_NEWNEIGH:
-		c.Kind, c.Link, c.Addr = Neighbour, index(m.Data), address(m.Data, unix.SizeofNdMsg, unix.NDA_DST)
+		c.Kind = Neighbour
+		c.Link = index(m.Data)
+		c.Addr = address(m.Data, unix.SizeofNdMsg, unix.NDA_DST)
 	case unix.RTM_NEWNETCONF:
 		c.Kind = Setting
 	case unix.RTM_NEWQDISC, unix.RTM_NEWTFILTER:
-		c.Kind, c.Link = Filter, index(m.Data)
+		c.Kind = Filter
+		c.Link = index(m.Data)
 	}
 	return c
 }

@@ -24,7 +24,8 @@ func TestRetry(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				reads := 0
 				got, err := Retry(func() ([]int, error) {
-					if reads++; reads <= row.interrupted {
+					reads++
+					if reads <= row.interrupted {
 						return []int{reads}, netlink.ErrDumpInterrupted
 					}
 					return []int{reads}, row.then

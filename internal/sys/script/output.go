@@ -35,7 +35,8 @@ func newOutput() (*output, error) {
 	o := &output{reader: r, writer: w, done: make(chan error, 1)}
 	go func() {
 		var err error
-		if o.head, err = io.ReadAll(io.LimitReader(r, maxOutput)); err == nil {
+		o.head, err = io.ReadAll(io.LimitReader(r, maxOutput))
+		if err == nil {
 			_, err = io.Copy(io.Discard, r)
 		}
 		o.done <- err
@@ -83,7 +84,9 @@ func discard(pipe *os.File) {
 	defer pipe.Close()
 	_ = pipe.SetReadDeadline(time.Time{})
 	cat := exec.Command("/bin/cat")
-	cat.Stdin, cat.Dir, cat.SysProcAttr = pipe, "/", &syscall.SysProcAttr{Setpgid: true}
+	cat.Stdin = pipe
+	cat.Dir = "/"
+	cat.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if cat.Run() != nil {
 		_, _ = io.Copy(io.Discard, pipe)
 	}

@@ -67,7 +67,11 @@ func Run(ctx context.Context, c Command) (Exit, error) {
 	if err != nil {
 		return Exit{}, err
 	}
-	cmd, err := c.start(func(cmd *exec.Cmd) { cmd.Dir, cmd.Stdout, cmd.Stderr = "/", output.writer, output.writer })
+	cmd, err := c.start(func(cmd *exec.Cmd) {
+		cmd.Dir = "/"
+		cmd.Stdout = output.writer
+		cmd.Stderr = output.writer
+	})
 	if err != nil {
 		output.finish()
 		return Exit{}, err

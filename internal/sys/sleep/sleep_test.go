@@ -16,7 +16,8 @@ func TestFor(t *testing.T) {
 		if err := For(ctx, time.Second); err != nil || time.Since(begin) != time.Second {
 			t.Errorf("within the deadline: %v after %v, want nil after 1s", err, time.Since(begin))
 		}
-		if err := For(ctx, time.Hour); !errors.Is(err, context.DeadlineExceeded) || time.Since(begin) != 3*time.Second {
+		err := For(ctx, time.Hour)
+		if !errors.Is(err, context.DeadlineExceeded) || time.Since(begin) != 3*time.Second {
 			t.Errorf("beyond the deadline: %v after %v, want the context's error after 3s", err, time.Since(begin))
 		}
 	})

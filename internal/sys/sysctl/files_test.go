@@ -4,7 +4,9 @@ import "testing"
 
 func TestFiles(t *testing.T) {
 	const name = "kernel/ostype"
-	there, missing, closed := Open([]string{name}), Open([]string{name, "kernel/none"}), Open([]string{name})
+	there := Open([]string{name})
+	missing := Open([]string{name, "kernel/none"})
+	closed := Open([]string{name})
 	defer there.Close()
 	defer missing.Close()
 	closed.Close()

@@ -48,7 +48,8 @@ func Read(path string) (Value, error) {
 		return Value{}, fmt.Errorf("%s: %s is out of range", path, numberIn(text))
 	}
 	v := Value{Number: int(number), Empty: n == 0}
-	if l, found := input.Find(text); found && numberIn(strings.ReplaceAll(text, string(rune(l)), l.Plain())) != numberIn(text) {
+	l, found := input.Find(text)
+	if found && numberIn(strings.ReplaceAll(text, string(rune(l)), l.Plain())) != numberIn(text) {
 		v.Doubt = fmt.Sprintf("%s counts as %d: %v", path, number, l)
 	}
 	return v, nil

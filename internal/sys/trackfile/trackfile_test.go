@@ -45,7 +45,8 @@ func TestDoubt(t *testing.T) {
 // TestWatch: writing to the target of a link is reported under the link's path.
 func TestWatch(t *testing.T) {
 	t.Parallel()
-	link, target := filepath.Join(t.TempDir(), "link"), filepath.Join(t.TempDir(), "target")
+	link := filepath.Join(t.TempDir(), "link")
+	target := filepath.Join(t.TempDir(), "target")
 	write := func() {
 		must.NoError(t, os.WriteFile(target, nil, 0o600))
 	}
@@ -53,7 +54,8 @@ func TestWatch(t *testing.T) {
 	must.NoError(t, os.Symlink(target, link))
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
-	got, ended := "", make(chan error)
+	got := ""
+	ended := make(chan error)
 	go func() { ended <- Watch(ctx, []string{link}, func(path string) { got = path; cancel() }) }()
 	for ; ctx.Err() == nil; time.Sleep(time.Millisecond) {
 		write()

@@ -21,7 +21,9 @@ func EditDistance(a, b string) int { return distance(a, b, false) }
 func TypoDistance(a, b string) int { return distance(a, b, true) }
 
 func distance(a, b string, swaps bool) int {
-	before, last, row := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
+	before := make([]int, len(b)+1)
+	last := make([]int, len(b)+1)
+	row := make([]int, len(b)+1)
 	for j := range last {
 		last[j] = j
 	}

@@ -25,7 +25,9 @@ func TestDistance(t *testing.T) {
 		{"a swap", "wieght", "weight", 1},
 		{"several edits", "kitten", "sitting", 3},
 	} {
-		if there, back := TypoDistance(row.a, row.b), TypoDistance(row.b, row.a); there != row.want || back != row.want {
+		there := TypoDistance(row.a, row.b)
+		back := TypoDistance(row.b, row.a)
+		if there != row.want || back != row.want {
 			t.Errorf("%s: got %d and %d, want %d", row.name, there, back, row.want)
 		}
 	}

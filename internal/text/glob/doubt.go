@@ -56,7 +56,8 @@ func split(text string) (outline string, sets []string) {
 	var out strings.Builder
 	for text != "" {
 		var token string
-		if token, text, _ = next(text); strings.HasPrefix(token, "[") {
+		token, text, _ = next(text)
+		if strings.HasPrefix(token, "[") {
 			sets = append(sets, token)
 		}
 		if len(token) > 1 {
@@ -80,7 +81,9 @@ func hasReversedRange(set string) bool {
 		case inRange && c < previous:
 			return true
 		default:
-			previous, escaped, inRange = c, false, false
+			previous = c
+			escaped = false
+			inRange = false
 		}
 	}
 	return false

@@ -65,7 +65,8 @@ func (p Pattern) matchCharacters(name string) bool {
 		if rest, ok := strings.CutPrefix(pattern, "*"); ok {
 			pattern, afterStar, retry = rest, rest, name
 		} else if rest, size := matchFirst(pattern, name); size > 0 {
-			pattern, name = rest, name[size:]
+			pattern = rest
+			name = name[size:]
 		} else if c, size := utf8.DecodeRuneInString(retry); size > 0 && c != '/' {
 			retry = retry[size:]
 			pattern, name = afterStar, retry
@@ -83,7 +84,8 @@ func matchFirst(pattern, name string) (rest string, size int) {
 	}
 	_, rest, _ = next(pattern)
 	token := pattern[:len(pattern)-len(rest)] // it is translated already
-	if size = 1; token[0] == '?' || token[0] == '[' {
+	size = 1
+	if token[0] == '?' || token[0] == '[' {
 		if name[0] == '/' {
 			return "", 0
 		}
@@ -99,7 +101,8 @@ func matchFirst(pattern, name string) (rest string, size int) {
 func (p Pattern) slashes() (n int) {
 	for rest := string(p); rest != ""; {
 		var token string
-		if token, rest, _ = next(rest); token == "/" || token == `\/` {
+		token, rest, _ = next(rest)
+		if token == "/" || token == `\/` {
 			n++
 		}
 	}
@@ -132,7 +135,8 @@ func isASCII(text string) bool {
 // CutFolder reports whether the first names of an absolute pattern match an absolute folder, and returns the rest. That
 // is "" or begins with a slash.
 func CutFolder(pattern, folder string) (rest string, ok bool) {
-	names, depth := strings.Split(pattern, "/"), strings.Count(folder, "/")+1
+	names := strings.Split(pattern, "/")
+	depth := strings.Count(folder, "/") + 1
 	if len(names) < depth {
 		return "", false
 	}

@@ -72,7 +72,8 @@ func (l Lookalike) Plain() string {
 
 // String names the character and says what to do, as in: U+2013 (–) is a long dash: type - instead.
 func (l Lookalike) String() string {
-	switch c := rune(l); l.Plain() {
+	c := rune(l)
+	switch l.Plain() {
 	case "":
 		return fmt.Sprintf("%U is %s: delete it", c, l.name())
 	case " ":
@@ -104,7 +105,8 @@ func Clip(message string) string {
 		return message
 	}
 	const gap = " ... "
-	head, tail := 300, len(message)-300
+	head := 300
+	tail := len(message) - 300
 	for n := 1; n < utf8.UTFMax && !utf8.RuneStart(message[head]); n++ {
 		head--
 	}

@@ -40,7 +40,8 @@ func ReadAll(r io.Reader, limit int) (string, error) {
 	buffer := make([]byte, min(limit+1, 32<<10))
 	for size := 0; ; {
 		n, err := r.Read(buffer)
-		if size += n; size > limit {
+		size += n
+		if size > limit {
 			return "", &TooLargeError{limit}
 		}
 		chunks = append(chunks, string(buffer[:n]))

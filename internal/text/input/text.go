@@ -47,7 +47,8 @@ func LineEnds(text string) string {
 // joinsLines reports whether line has a CR, outside of double quotes, that the start of a statement follows directly.
 func joinsLines(line string) bool {
 	for i := 0; i < len(line)-1; i++ {
-		switch next := rune(line[i+1]); line[i] {
+		next := rune(line[i+1])
+		switch line[i] {
 		case '"':
 			i += strings.IndexByte(line[i+1:], '"') + 1
 		case '\r':
@@ -64,7 +65,8 @@ func Lines(text string) iter.Seq2[int, string] {
 	return func(yield func(int, string) bool) {
 		number := 0
 		for line := range strings.Lines(text) {
-			if number++; !yield(number, strings.TrimRight(line, "\r\n")) {
+			number++
+			if !yield(number, strings.TrimRight(line, "\r\n")) {
 				return
 			}
 		}

@@ -40,7 +40,9 @@ func NewMeter(onReport func(Report)) *Meter { return &Meter{onReport: onReport} 
 // Begin starts a new step with total units of work. A total of 0 means unknown.
 func (m *Meter) Begin(step string, total int64, unit string) {
 	m.change(func() {
-		m.report, m.begun, m.reported = Report{Step: step, Total: total, Unit: unit}, time.Now(), time.Time{}
+		m.report = Report{Step: step, Total: total, Unit: unit}
+		m.begun = time.Now()
+		m.reported = time.Time{}
 	})
 }
 
@@ -50,7 +52,10 @@ func (m *Meter) Add(n int64) { m.change(func() { m.report.Done += n }) }
 // Set replaces the work done and the total of the current step. It is for jobs that keep their own count, or learn
 // their total late.
 func (m *Meter) Set(done, total int64) {
-	m.change(func() { m.report.Done, m.report.Total = done, total })
+	m.change(func() {
+		m.report.Done = done
+		m.report.Total = total
+	})
 }
 
 // Write adds len(p) to the work done, so that a Meter can count bytes through io.TeeReader or io.MultiWriter.

@@ -96,7 +96,8 @@ func SecretHeader(name string) bool { return !everydayHeader.MatchString(name) }
 // too, because a secret may contain spaces.
 func Command(args []string) string {
 	line := strings.Join(args, " ")
-	found, end := Find(line), -1
+	found := Find(line)
+	end := -1
 	for i := range found {
 		for ; end < found[i].To; args = args[1:] {
 			end += 1 + len(args[0])

@@ -29,7 +29,8 @@ func Split(line string) (words []string, _ error) {
 			if quote != 0 && !strings.ContainsRune("$`\"\\", c) {
 				word = append(word, '\\')
 			}
-			word, escaped = append(word, line[:size]...), false
+			word = append(word, line[:size]...)
+			escaped = false
 		case c == '\\' && quote != '\'':
 			escaped = true
 		case quote != 0 && c == quote:
@@ -37,7 +38,8 @@ func Split(line string) (words []string, _ error) {
 		case quote == 0 && (c == '"' || c == '\''):
 			quote = c
 		case quote == 0 && unicode.IsSpace(c):
-			words, word = append(words, string(word)), nil
+			words = append(words, string(word))
+			word = nil
 		default:
 			word = append(word, line[:size]...)
 		}

@@ -65,7 +65,8 @@ func FuzzSize(f *testing.F) {
 	f.Add("9223372036854775807")
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := ParseSize(text)
-		if want, plain := strconv.ParseUint(text, 10, 63); got < 0 || plain == nil && len(text) <= maxLength && (err != nil || got != int64(want)) {
+		want, plain := strconv.ParseUint(text, 10, 63)
+		if got < 0 || plain == nil && len(text) <= maxLength && (err != nil || got != int64(want)) {
 			t.Errorf("got %d, %v", got, err)
 		}
 	})

@@ -26,7 +26,8 @@ A login sets a session cookie. Every request but a GET needs "Content-Type: appl
 // document is the whole description (OpenAPI 3.1, Section 4.8.1).
 func document(s *schemas, a api) (object, error) {
 	refused := object{"description": "The request was refused.", "content": content("application/json", s.of(reflect.TypeFor[control.Error]()))}
-	paths, names := map[string]object{}, map[string]bool{}
+	paths := map[string]object{}
+	names := map[string]bool{}
 	for _, r := range a.routes() {
 		if r.Op.Name == "" || r.Op.Summary == "" || r.Op.Role == 0 || names[r.Op.Name] {
 			return nil, fmt.Errorf("%s: expected a control.Op with a summary, a role and a name of its own", r.Pattern)
@@ -71,7 +72,8 @@ func operation(s *schemas, method string, r *control.Route) object {
 }
 
 func parameters(s *schemas, query reflect.Type) []object {
-	list, properties := []object{}, s.properties(query)
+	list := []object{}
+	properties := s.properties(query)
 	for _, f := range control.Fields(query) {
 		schema := properties[f.Name].(object)
 		p := object{"name": f.Name, "in": "query", "required": f.Required, "schema": schema}

@@ -86,10 +86,12 @@ var wireNames = map[string]string{
 // name is the Go name of a type, after that of its package: DrainState. It must not depend on other types, because
 // generated clients use it.
 func (s *schemas) name(t reflect.Type) string {
-	if kind := t.Kind(); t.PkgPath() == "" || kind != reflect.Struct && kind != reflect.Slice && kind != reflect.Map {
+	kind := t.Kind()
+	if t.PkgPath() == "" || kind != reflect.Struct && kind != reflect.Slice && kind != reflect.Map {
 		return ""
 	}
-	name, from := title(notName.ReplaceAllString(t.Name(), "")), path.Base(t.PkgPath())
+	name := title(notName.ReplaceAllString(t.Name(), ""))
+	from := path.Base(t.PkgPath())
 	if !slices.Contains(plainNames, from) && !strings.HasPrefix(name, title(from)) {
 		name = title(from) + name
 	}
@@ -151,7 +153,8 @@ func withNull(f control.Field, property any) object {
 	if !ok {
 		return object{} // any value; not all generators understand the schema "true"
 	}
-	if kind := f.Type.Kind(); !f.Required || kind != reflect.Pointer && kind != reflect.Slice && kind != reflect.Map {
+	kind := f.Type.Kind()
+	if !f.Required || kind != reflect.Pointer && kind != reflect.Slice && kind != reflect.Map {
 		return schema
 	}
 	if kind, ok := schema["type"]; ok {

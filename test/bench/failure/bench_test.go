@@ -87,7 +87,8 @@ func (r *trial) run(ctx context.Context, l *lab.Lab, rate int) error {
 	done := make(chan error, 1)
 	time.AfterFunc(lead, func() {
 		var err error
-		if from = time.Now(); r.powerCut {
+		from = time.Now()
+		if r.powerCut {
 			err = l.Unplug(victim)
 		} else {
 			err = l.KillServer(ctx, victim)

@@ -75,7 +75,8 @@ func newSite(t *testing.T, b balancer, mode lab.Mode) *lab.Lab {
 	}
 	if b.keepalived {
 		cmd := l.Command(t.Context(), "keepalived", "--check", "-nf", file, "-p", file+".pid", "-c", file+".check")
-		cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, time.Minute
+		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+		cmd.WaitDelay = time.Minute
 		must.NoError(t, l.Start(lab.Director, cmd))
 		t.Cleanup(func() { _ = cmd.Wait() }) // it ends by the signal
 	}

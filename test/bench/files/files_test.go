@@ -76,7 +76,8 @@ func TestBeside(t *testing.T) {
 }
 
 func (x *contender) startLsyncd(t *testing.T, c *files.Cluster) {
-	origin, config := c.Servers[0], ""
+	origin := c.Servers[0]
+	config := ""
 	origin.Run("mkdir " + x.folder + "; touch " + x.folder + "/ready")
 	for _, s := range c.Servers[1:] {
 		config += fmt.Sprintf("sync{default.rsync, source=%q, target=%q, %s rsync={archive=true, rsh=%q}}\n",
@@ -87,12 +88,16 @@ func (x *contender) startLsyncd(t *testing.T, c *files.Cluster) {
 	lsyncd := exec.Command("lsyncd", "-nodaemon", "-log", "scarce", file)
 	lsyncd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWPID, Setsid: true} // its children end with it
 	c.Must(origin.Start(lsyncd))
-	t.Cleanup(func() { _, _ = lsyncd.Process.Kill(), lsyncd.Wait() })
+	t.Cleanup(func() {
+		_ = lsyncd.Process.Kill()
+		_ = lsyncd.Wait()
+	})
 	x.await(c, []string{"ready"}, 0)
 }
 
 func (x *contender) round(c *files.Cluster, round, count int) {
-	content, top := make([]byte, 4096), filepath.Join(c.Servers[0].Home, x.folder)
+	content := make([]byte, 4096)
+	top := filepath.Join(c.Servers[0].Home, x.folder)
 	write := func(names ...string) {
 		for _, name := range names {
 			_, _ = rand.Read(content)
@@ -100,7 +105,8 @@ func (x *contender) round(c *files.Cluster, round, count int) {
 			c.Must(os.WriteFile(filepath.Join(top, name), content, 0o644))
 		}
 	}
-	tree, many := fmt.Sprint("tree", round), make([]string, count)
+	tree := fmt.Sprint("tree", round)
+	many := make([]string, count)
 	for i := range many {
 		many[i] = fmt.Sprintf("%s/%d/%d", tree, i/100, i)
 	}
@@ -133,7 +139,8 @@ func (x *contender) await(c *files.Cluster, names []string, size int64) {
 	for _, s := range c.Servers[1:] {
 		for _, name := range names {
 			for ; ; time.Sleep(time.Millisecond) {
-				if info, err := os.Lstat(filepath.Join(s.Home, x.folder, name)); err == nil && info.Size() == size || err != nil && size == gone {
+				info, err := os.Lstat(filepath.Join(s.Home, x.folder, name))
+				if err == nil && info.Size() == size || err != nil && size == gone {
 					break
 				}
 				if time.Since(begin) > 3*time.Minute {

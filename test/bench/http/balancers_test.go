@@ -153,7 +153,8 @@ func run(ctx context.Context, t *testing.T, cluster *lab.Lab, config string, com
 	cmd.WaitDelay = 5 * time.Second
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // an interrupt is for us to hand on
 	var said strings.Builder
-	cmd.Stdout, cmd.Stderr = &said, &said
+	cmd.Stdout = &said
+	cmd.Stderr = &said
 	if err := cluster.Start(lab.Director, cmd); err != nil {
 		stop()
 		return err

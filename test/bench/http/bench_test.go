@@ -65,7 +65,8 @@ func TestBench(t *testing.T) {
 				if err != nil {
 					t.Fatalf("%s, %s: %v", r.name, l.name, err)
 				}
-				r.speed[i], r.failed[i] = append(r.speed[i], speed), r.failed[i]+failed
+				r.speed[i] = append(r.speed[i], speed)
+				r.failed[i] = r.failed[i] + failed
 			}
 		}
 		slices.Reverse(order) // nobody is always first

@@ -74,7 +74,9 @@ func pour(to, from net.Conn, seconds int) (float64, error) {
 			}
 		}
 	}()
-	begin, buffer, bytes := time.Now(), make([]byte, bulkBuffer), 0
+	begin := time.Now()
+	buffer := make([]byte, bulkBuffer)
+	bytes := 0
 	err := to.SetDeadline(begin.Add(time.Duration(seconds) * time.Second))
 	for n := 0; err == nil; bytes += n {
 		n, err = to.Read(buffer)

@@ -106,10 +106,12 @@ func usage(pid int) (wakeUps int, cpu time.Duration) {
 			return string(text)
 		}
 		_, switches, _ := strings.Cut(read("status"), "\nvoluntary_ctxt_switches:")
-		wakeUps, cpu = wakeUps+number(switches), cpu+time.Duration(number(read("schedstat")))
+		wakeUps = wakeUps + number(switches)
+		cpu = cpu + time.Duration(number(read("schedstat")))
 		for child := range strings.FieldsSeq(read("children")) {
 			w, c := usage(number(child))
-			wakeUps, cpu = wakeUps+w, cpu+c
+			wakeUps = wakeUps + w
+			cpu = cpu + c
 		}
 	}
 	return wakeUps, cpu

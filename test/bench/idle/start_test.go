@@ -25,7 +25,8 @@ func TestBenchList(t *testing.T) {
 		run          string
 		seconds      rounds.Values
 	}
-	old, drover := release.Program(t, release.V020), os.Getenv("DROVER")
+	old := release.Program(t, release.V020)
+	drover := os.Getenv("DROVER")
 	programs := []*program{
 		{name: "drover ipvsadm, 0.2.0", drover: old, ipvsadm: []string{old, "ipvsadm"}},
 		{name: "drover ipvsadm", drover: drover, ipvsadm: []string{drover, "ipvsadm"}},
@@ -34,7 +35,8 @@ func TestBenchList(t *testing.T) {
 	links.Enter(t)
 	for _, p := range programs {
 		links.PrivateRun(t)
-		p.in, p.run = links.Other(t), os.Getenv("DROVER_RUN")
+		p.in = links.Other(t)
+		p.run = os.Getenv("DROVER_RUN")
 		p.in(func() {
 			links.AddVeth(t, "e0", "e1")
 			must.Run(t, p.drover, "datapath", "load", "-i", "e0")

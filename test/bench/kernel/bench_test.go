@@ -103,7 +103,8 @@ func (b *bench) traffic() {
 			"case": c.name, "generator_us": generator, "ipvs_us": us[ipvs], "xdp_us": us[byXDP], "tc_us": us[byTC],
 		}, c.name, median(generator), median(us[ipvs]), median(us[byXDP]), median(us[byTC]))
 
-		xdp, tc := us[ipvs].Over(us[byXDP]), us[ipvs].Over(us[byTC])
+		xdp := us[ipvs].Over(us[byXDP])
+		tc := us[ipvs].Over(us[byTC])
 		kernel.Row(map[string]any{"case": c.name, "ratio": xdp, "tc_ratio": tc},
 			c.name, xdp.Text(1), tc.Text(2))
 	}

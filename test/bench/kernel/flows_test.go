@@ -22,7 +22,9 @@ func flowsTo(director net.HardwareAddr, vip netip.Addr, count int, flags byte) f
 	copy(h[6:], routerMAC)
 	binary.BigEndian.PutUint16(h[12:], 0x0800)
 	ip, tcp := h[14:34], h[34:]
-	ip[0], ip[8], ip[9] = 0x45, 64, 6
+	ip[0] = 0x45
+	ip[8] = 64
+	ip[9] = 6
 	binary.BigEndian.PutUint16(ip[2:], 40)
 	copy(ip[12:], client.AsSlice())
 	copy(ip[16:], vip.AsSlice())
@@ -32,7 +34,8 @@ func flowsTo(director net.HardwareAddr, vip netip.Addr, count int, flags byte) f
 	}
 	binary.LittleEndian.PutUint16(ip[10:], ^uint16(check))
 	binary.BigEndian.PutUint16(tcp[2:], 80)
-	tcp[12], tcp[13] = 0x50, flags
+	tcp[12] = 0x50
+	tcp[13] = flags
 	pseudo := []byte{0, 6, 0, 20}
 	f.TcpSum = sum(ip[12:20]) + sum(pseudo) + sum(tcp)
 	f.Head = binary.LittleEndian.Uint64(h)

@@ -24,12 +24,16 @@ func (b *bench) rules() {
 	if !b.Chosen(restoring) && !b.Chosen(listing) {
 		return
 	}
-	services, turns := b.Scale(ruleServices), min(b.Rounds, ruleRounds)
-	restored, listed, started := make([]rounds.Values, 2), make([]rounds.Values, 2), make([]rounds.Values, 2)
+	services := b.Scale(ruleServices)
+	turns := min(b.Rounds, ruleRounds)
+	restored := make([]rounds.Values, 2)
+	listed := make([]rounds.Values, 2)
+	started := make([]rounds.Values, 2)
 	for range turns {
 		for i, d := range []*director{b.directors[ipvs], b.directors[byXDP]} {
 			restore, list := timeRules(d, services)
-			restored[i], listed[i] = append(restored[i], restore), append(listed[i], list)
+			restored[i] = append(restored[i], restore)
+			listed[i] = append(listed[i], list)
 			begin := time.Now()
 			d.admin(nil, "-L", "-n")
 			started[i] = append(started[i], time.Since(begin).Seconds())

@@ -21,9 +21,11 @@ const (
 // measure runs all rounds of a case, the directors in turn. It gives microseconds for a frame: the generator's, and
 // each director's without them.
 func (b *bench) measure(c trafficCase, note func(string, ...any)) (generator rounds.Values, us [directors]rounds.Values) {
-	flows, frames := flowsTo(frontMAC, c.mode.vip, c.flows, flagACK), b.Scale(hotFrames)
+	flows := flowsTo(frontMAC, c.mode.vip, c.flows, flagACK)
+	frames := b.Scale(hotFrames)
 	if c.fresh {
-		flows, frames = flowsTo(frontMAC, c.mode.vip, c.flows, flagSYN), max(1, c.flows/b.Rounds/volleys)
+		flows = flowsTo(frontMAC, c.mode.vip, c.flows, flagSYN)
+		frames = max(1, c.flows/b.Rounds/volleys)
 	} else {
 		b.connect(c)
 	}
@@ -100,7 +102,8 @@ func (b *bench) forget(c trafficCase) {
 func connections(t *testing.T, d *director) (n int) {
 	t.Helper()
 	for line := range strings.Lines(string(d.admin(nil, "-L", "-n"))) {
-		if fields := strings.Fields(line); len(fields) == 6 && fields[0] == "->" && fields[1] != "RemoteAddress:Port" {
+		fields := strings.Fields(line)
+		if len(fields) == 6 && fields[0] == "->" && fields[1] != "RemoteAddress:Port" {
 			var active, inactive int
 			if _, err := fmt.Sscan(fields[4]+" "+fields[5], &active, &inactive); err != nil {
 				t.Fatalf("ipvsadm -L -n: %q: %v", line, err)

@@ -118,9 +118,13 @@ func (r row) report(t *testing.T, table *rounds.Table, values []rounds.Values) {
 		t.Fatal("all rounds are void")
 	}
 	for i, e := range r.entries {
-		ratio, name, times, target := values[i].Over(values[0]), r.name, "", ""
+		ratio := values[i].Over(values[0])
+		name := r.name
+		times := ""
+		target := ""
 		if i > 0 {
-			name, times = "", ratio.Text(2)
+			name = ""
+			times = ratio.Text(2)
 		}
 		if i == len(r.entries)-1 && r.target > 0 {
 			target = verdict(ratio.Median(), r.target)

@@ -30,7 +30,8 @@ func (b *bench) latencyTable(t *testing.T, options rounds.Options) *rounds.Table
 		Columns: []string{"case", "proxy", "µs", "times the first", "target"},
 	}
 	t.Run(r.name, func(t *testing.T) {
-		p, highest := b.start(t, nginx), 0.0
+		p := b.start(t, nginx)
+		highest := 0.0
 		for range 3 {
 			rate, _, err := b.timed(t.Context(), p, plain, options.Scale(2*plain.requests)+32, "-c", "32")
 			must.NoError(t, err)
@@ -69,7 +70,8 @@ func (b *bench) timed(ctx context.Context, p *process, l load, requests int, cli
 	for _, line := range lines[requests/10 : requests-requests/10] {
 		var start, status, micros float64
 		must.Get(fmt.Sscan(line, &start, &status, &micros))
-		ends, times = append(ends, start+micros), append(times, micros)
+		ends = append(ends, start+micros)
+		times = append(times, micros)
 	}
 	slices.Sort(times)
 	return float64(len(ends)) / (slices.Max(ends) - slices.Min(ends)) * 1e6, times[len(times)*99/100], nil

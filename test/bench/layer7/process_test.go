@@ -40,7 +40,8 @@ type process struct {
 }
 
 func newBench(t *testing.T) *bench {
-	if links := must.Get(net.Interfaces()); len(links) != 1 || links[0].Flags&net.FlagUp != 0 || os.Getenv("DROVER") == "" {
+	links := must.Get(net.Interfaces())
+	if len(links) != 1 || links[0].Flags&net.FlagUp != 0 || os.Getenv("DROVER") == "" {
 		t.Fatal("this needs DROVER and a new network namespace: run make bench-proxy")
 	}
 	for _, args := range []string{"link set lo up", "address add 192.0.2.0/24 dev lo"} {
@@ -59,7 +60,9 @@ func newBench(t *testing.T) *bench {
 	check(unix.SchedGetaffinity(0, &allowed))
 	for cpu, found := 0, 0; found < min(2, allowed.Count()); cpu++ {
 		if allowed.IsSet(cpu) {
-			b.loadCPU, b.proxyCPU, found = cmp.Or(b.loadCPU, strconv.Itoa(cpu)), strconv.Itoa(cpu), found+1
+			b.loadCPU = cmp.Or(b.loadCPU, strconv.Itoa(cpu))
+			b.proxyCPU = strconv.Itoa(cpu)
+			found = found + 1
 		}
 	}
 	for _, l := range []load{plain, large, huge, cached} {
@@ -100,12 +103,16 @@ func (b *bench) startAt(t *testing.T, w way, address, cpu string) *process {
 	log := must.Get(os.Create(file + ".log"))
 	defer log.Close()
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), "DROVER_RUN="+b.dir), log, log
+	cmd.Env = append(os.Environ(), "DROVER_RUN="+b.dir)
+	cmd.Stdout = log
+	cmd.Stderr = log
 	check(cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() }) // the context has killed it
-	network, listener := "tcp", address+":80"
+	network := "tcp"
+	listener := address + ":80"
 	if w.socket != "" {
-		network, listener = "unix", expand(w.socket)
+		network = "unix"
+		listener = expand(w.socket)
 	}
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		conn, err := net.Dial(network, listener)

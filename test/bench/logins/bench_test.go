@@ -87,7 +87,8 @@ func (b *bench) flood() (stop func()) {
 				r, _ := http.NewRequestWithContext(ctx, http.MethodPost, "https://127.0.0.1:8443/console/login", login)
 				r.Header.Set("Content-Type", "application/json")
 				if code := finish(client.Do(r)); code != 0 {
-					if b.tried.Add(1); code == http.StatusUnauthorized {
+					b.tried.Add(1)
+					if code == http.StatusUnauthorized {
 						b.hashed.Add(1)
 					}
 				}
@@ -121,7 +122,8 @@ func (b *bench) measure(f *figures) {
 		}
 		checks = append(checks, b.lastChecks()...)
 	}
-	f.checks, f.packets = append(f.checks, checks.Median()), append(f.packets, packets.Median())
+	f.checks = append(f.checks, checks.Median())
+	f.packets = append(f.packets, packets.Median())
 }
 
 func (b *bench) lastChecks() (took rounds.Values) {

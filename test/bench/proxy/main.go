@@ -58,7 +58,8 @@ func measure(firstPort int, list string) {
 	dying := []net.Listener{serve("rs1", checkPort)}
 	for i, s := range services {
 		serve("rs2", portOf(i))
-		if l := serve("rs1", portOf(i)); s.dies {
+		l := serve("rs1", portOf(i))
+		if s.dies {
 			dying = append(dying, l)
 		}
 	}

@@ -21,7 +21,8 @@ func in[T any](name string, open func() (T, error)) (socket T, err error) {
 		runtime.LockOSThread() // the thread ends with the goroutine
 		handle := must(netns.GetFromName(name))
 		defer handle.Close()
-		if err = netns.Set(handle); err == nil {
+		err = netns.Set(handle)
+		if err == nil {
 			socket, err = open()
 		}
 	}()

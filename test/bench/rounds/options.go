@@ -29,7 +29,8 @@ func FromEnvironment(rounds int) (Options, error) {
 		return o, fmt.Errorf("DROVER_BENCH: %w", err)
 	}
 	if text := os.Getenv("DROVER_BENCH_ROUNDS"); text != "" {
-		if o.Rounds, err = strconv.Atoi(text); err != nil || o.Rounds < 1 {
+		o.Rounds, err = strconv.Atoi(text)
+		if err != nil || o.Rounds < 1 {
 			return o, fmt.Errorf("DROVER_BENCH_ROUNDS: %q: want 1 or more", text)
 		}
 	}

@@ -121,7 +121,10 @@ func (b *bench) measure(node string) (c costs) {
 	first := b.ticks.Load()
 	b.t.Logf("%s, process %d: the rounds begin", node, receiver.pid)
 	for range b.rounds {
-		began, ticks, received, sent := time.Now(), b.ticks.Load(), receiver.cpu(), b.sendersCPU()
+		began := time.Now()
+		ticks := b.ticks.Load()
+		received := receiver.cpu()
+		sent := b.sendersCPU()
 		time.Sleep(round)
 		n := float64(b.ticks.Load()-ticks) * float64(b.batch)
 		c.rate = append(c.rate, n/time.Since(began).Seconds())

@@ -98,7 +98,8 @@ func (b *bench) start() (stop func()) {
 }
 
 func (b *bench) tick() error {
-	n, service := int(b.ticks.Load()), b.Services()[0]
+	n := int(b.ticks.Load())
+	service := b.Services()[0]
 	defer b.ticks.Add(1)
 	e := b.entrances[n%senders]
 	return b.Do(e.node, func() error {

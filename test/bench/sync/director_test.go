@@ -74,9 +74,11 @@ func (d *director) awaitPeers(n int) {
 
 // awaitSteady waits until the director gets about two records for each new connection, and so no backlog.
 func (d *director) awaitSteady() {
-	received, ticks := math.NaN(), 0.0
+	received := math.NaN()
+	ticks := 0.0
 	d.poll("gets no backlog", func(s status.SyncStatus) bool {
-		r, t := float64(s.Counters["received_connections"]), float64(d.ticks.Load())
+		r := float64(s.Counters["received_connections"])
+		t := float64(d.ticks.Load())
 		each := (r - received) / (t - ticks) / float64(d.batch)
 		received, ticks = r, t
 		time.Sleep(time.Second)
@@ -95,7 +97,8 @@ func (d *director) checkTable(first int) {
 		received = s.Counters["received_connections"]
 		return received == before && !slices.ContainsFunc(s.Peers, func(p status.SyncPeer) bool { return p.Behind.Datagrams > 0 })
 	})
-	established, open := map[netip.AddrPort]bool{}, 0
+	established := map[netip.AddrPort]bool{}
+	open := 0
 	for line := range strings.Lines(string(d.run("ipvsadm", "-Lnc"))) {
 		if f := strings.Fields(line); f[0] == "TCP" {
 			established[netip.MustParseAddrPort(f[3])] = f[2] == "ESTABLISHED"

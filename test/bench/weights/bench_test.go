@@ -92,7 +92,8 @@ func newBench(t *testing.T) (*bench, map[string]*cgroup) {
 	must.NoError(t, err)
 	groups := map[string]*cgroup{}
 	for _, node := range lab.Servers {
-		g, state := newCgroup(t, b.Namespace(node)), filepath.Join(b.folder, node)
+		g := newCgroup(t, b.Namespace(node))
+		state := filepath.Join(b.folder, node)
 		g.limit(quota)
 		server := b.Command(t.Context(), self)
 		server.Env = append(server.Env, serverVariable+"="+node)
@@ -167,7 +168,8 @@ func (f *figures) add(samples []load.Sample) {
 	var failed, toSlow float64
 	for _, s := range samples {
 		if s.Cause != "" {
-			failed, s.Latency = failed+1, timeout
+			failed = failed + 1
+			s.Latency = timeout
 		} else if s.Server == slow {
 			toSlow++
 		}
@@ -175,6 +177,8 @@ func (f *figures) add(samples []load.Sample) {
 	}
 	slices.Sort(took)
 	n := len(took)
-	f.p50, f.p99 = append(f.p50, took[n/2]), append(f.p99, took[n*99/100])
-	f.failed, f.share = append(f.failed, 100*failed/float64(n)), append(f.share, 100*toSlow/float64(n))
+	f.p50 = append(f.p50, took[n/2])
+	f.p99 = append(f.p99, took[n*99/100])
+	f.failed = append(f.failed, 100*failed/float64(n))
+	f.share = append(f.share, 100*toSlow/float64(n))
 }

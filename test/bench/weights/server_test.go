@@ -74,7 +74,8 @@ func newCgroup(t *testing.T, name string) *cgroup {
 		folder := filepath.Join(root, "drover-"+name)
 		must.NoError(t, os.Mkdir(folder, 0o755))
 		t.Cleanup(func() { must.NoError(t, os.Remove(folder)) })
-		seen[root], g.folders = true, append(g.folders, folder)
+		seen[root] = true
+		g.folders = append(g.folders, folder)
 	}
 	if len(g.folders) == 0 {
 		t.Fatal("needs cgroups in /sys/fs/cgroup")

@@ -50,14 +50,19 @@ func TestNoConnectionBreaks(t *testing.T) {
 }
 
 func changeDirectors(s site, l load) {
-	ctx, first, second, third := s.t.Context(), s.Directors[0], s.Directors[1], s.Directors[2]
+	ctx := s.t.Context()
+	first := s.Directors[0]
+	second := s.Directors[1]
+	third := s.Directors[2]
 	s.must(s.Join(ctx, first, second))
 	transfers := transfer.New(s.Lab, l.open/4, s.Services()...)
 	defer transfers.Close()
 	s.must(transfers.Fill(ctx))
-	arrivals, began := s.Arrive(l.perSecond, s.Services()...), time.Now()
+	arrivals := s.Arrive(l.perSecond, s.Services()...)
+	began := time.Now()
 	defer func() {
-		took, count := time.Since(began), arrivals.End()
+		took := time.Since(began)
+		count := arrivals.End()
 		served, broken := count.Totals()
 		if broken > 0 || served == 0 {
 			s.t.Errorf("new connections: %+v, want none broken", count)
@@ -115,7 +120,8 @@ func changeDirectors(s site, l load) {
 func (s site) leavesQuickly(how, director string, leave func() error, mend func()) {
 	s.t.Helper()
 	for range 8 {
-		began, left := time.Now(), make(chan error, 1)
+		began := time.Now()
+		left := make(chan error, 1)
 		go func() { left <- leave() }()
 		gone := s.AwaitRoutes(s.t.Context(), false, director)
 		took := time.Since(began)

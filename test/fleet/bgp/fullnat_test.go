@@ -133,7 +133,10 @@ func (s fullNATSite) flow() (echo func()) {
 func TestFullNATBreaksNoConnection(t *testing.T) {
 	t.Parallel()
 	s := upFullNAT(t, "fnat")
-	ctx, first, second, third := t.Context(), s.Directors[0], s.Directors[1], s.Directors[2]
+	ctx := t.Context()
+	first := s.Directors[0]
+	second := s.Directors[1]
+	third := s.Directors[2]
 	s.must(s.Join(ctx, first))
 	transfers := s.open(4)                      // all belong to the first director
 	arrivals := s.Arrive(40, s.services[:3]...) // a move loses the SYN proxy's handshakes
@@ -177,7 +180,8 @@ func TestFullNATBreaksNoConnection(t *testing.T) {
 	s.awaitLocal(first)
 	count := arrivals.End()
 	served, broken := count.Totals()
-	if t.Logf("%d new connections", served); broken > 0 || served == 0 {
+	t.Logf("%d new connections", served)
+	if broken > 0 || served == 0 {
 		t.Errorf("new connections: %+v, want none broken", count)
 	}
 	for _, node := range s.Directors {
@@ -193,9 +197,13 @@ func TestFullNATBreaksNoConnection(t *testing.T) {
 func TestFullNATWithoutOwner(t *testing.T) {
 	t.Parallel()
 	s := upFullNAT(t, "owner")
-	ctx, first, second := t.Context(), s.Directors[0], s.Directors[1]
+	ctx := t.Context()
+	first := s.Directors[0]
+	second := s.Directors[1]
 	s.must(s.Join(ctx, first))
-	firsts, askFirsts, echo := s.open(4), s.dial(), s.flow()
+	firsts := s.open(4)
+	askFirsts := s.dial()
+	echo := s.flow()
 	askFirsts()
 	echo()
 	s.must(s.Join(ctx, second))

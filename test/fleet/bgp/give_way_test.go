@@ -16,7 +16,9 @@ func TestLastResort(t *testing.T) {
 		Router: fleet.FRR, Lab: lab.Config{Directors: 2, Family: lab.Both},
 		Settings: fleet.Settings{NoSync: true, Drover: "mass_failure_guard 70", Service: "lvs_sched mh\nretry 0"},
 	})
-	ctx, first, second := t.Context(), s.Directors[0], s.Directors[1]
+	ctx := t.Context()
+	first := s.Directors[0]
+	second := s.Directors[1]
 	const cutOff = "nft add table inet cut { chain out { type filter hook output priority 0 ; tcp dport 80 reject with tcp reset ; } ; }"
 	s.must(s.Join(ctx, first, second))
 	s.typed(first, cutOff)

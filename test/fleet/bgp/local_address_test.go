@@ -53,7 +53,9 @@ func TestFilteredLocalAddress(t *testing.T) {
 		Lab:      lab.Config{Mode: lab.FNAT, Layout: lab.Remote, Directors: 2, Family: lab.V4},
 		Settings: fleet.Settings{Neighbor: "hold_time 240"},
 	})}
-	ctx, first, second := t.Context(), s.Directors[0], s.Directors[1]
+	ctx := t.Context()
+	first := s.Directors[0]
+	second := s.Directors[1]
 	s.must(s.Join(ctx, first, second))
 
 	file := s.File(lab.Gate + ".bird")

@@ -36,7 +36,8 @@ type site struct {
 
 func up(t *testing.T, name string, c *fleet.Config) site {
 	t.Helper()
-	c.Lab.Name, c.Lab.Program = leftover.Prefix()+name, harness.Program
+	c.Lab.Name = leftover.Prefix() + name
+	c.Lab.Program = harness.Program
 	f, err := fleet.Up(t.Context(), *c)
 	must.NoError(t, err)
 	t.Cleanup(func() {

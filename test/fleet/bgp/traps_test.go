@@ -68,7 +68,8 @@ func TestTwoRouters(t *testing.T) {
 	s.await(s.routes(lab.Gate), "BGP.community: (64497,80)", "BGP.med: 7")
 
 	// The drain's delay lets each router's own routes arrive. They must neither pass on, nor keep ours from coming back.
-	if out, err := s.Exec(t.Context(), only, "drover", "bgp", "drain"); err == nil || !strings.Contains(err.Error(), "--force") {
+	out, err := s.Exec(t.Context(), only, "drover", "bgp", "drain")
+	if err == nil || !strings.Contains(err.Error(), "--force") {
 		t.Errorf("drain of the only director: %v\n%s\nwant a refusal", err, out)
 	}
 	s.typed(only, "drover bgp drain --force")
@@ -114,7 +115,8 @@ func TestWithdrawsWhatItCannotServe(t *testing.T) {
 
 	// The VIP is on no interface and has had no packet. Only the lack of a second director is wrong.
 	out, _ := s.Exec(ctx, only, "drover", "doctor", "--json") // its exit status says that it has found something
-	if text := string(out); !strings.Contains(text, "sync_alone") || strings.Contains(text, `"vip_`) || strings.Contains(text, `"server_`) {
+	text := string(out)
+	if !strings.Contains(text, "sync_alone") || strings.Contains(text, `"vip_`) || strings.Contains(text, `"server_`) {
 		t.Errorf("the doctor, who should find only sync_alone:\n%s", text)
 	}
 

@@ -51,8 +51,11 @@ func measure(t *testing.T, at string, d daemon, inFlight int) float64 {
 	m := question("shop", dns.TypeA).SetEdns0(1232, false)
 	m.RecursionDesired = false
 	query, _ := m.Pack()
-	response, address := make([]byte, 1232), net.ParseIP(east).To4()
-	before, answers, end := cpuSeconds(t, d.pid), 0, time.Now().Add(roundTime)
+	response := make([]byte, 1232)
+	address := net.ParseIP(east).To4()
+	before := cpuSeconds(t, d.pid)
+	answers := 0
+	end := time.Now().Add(roundTime)
 	must.NoError(t, conn.SetDeadline(end.Add(time.Minute)))
 	for sent := 0; ; answers++ {
 		for ; sent < answers+inFlight && time.Now().Before(end); sent++ {
@@ -88,8 +91,11 @@ func TestBench(t *testing.T) {
 	for _, inFlight := range []int{1, 32} {
 		var ours, theirs, ratios []float64
 		for range rounds {
-			a, b := measure(t, server, director, inFlight), measure(t, root, named, inFlight)
-			ours, theirs, ratios = append(ours, a), append(theirs, b), append(ratios, a/b)
+			a := measure(t, server, director, inFlight)
+			b := measure(t, root, named, inFlight)
+			ours = append(ours, a)
+			theirs = append(theirs, b)
+			ratios = append(ratios, a/b)
 		}
 		fmt.Printf(row, inFlight, spread("%.0f", ours), spread("%.0f", theirs), spread("%.2f", ratios))
 	}

@@ -100,14 +100,17 @@ func start(t *testing.T, program string, args ...string) daemon {
 	must.NoError(t, err)
 	defer log.Close()
 	cmd := exec.Command(program, args...)
-	cmd.Stdout, cmd.Stderr, cmd.Env = log, log, append(os.Environ(), "STATE_DIRECTORY="+t.TempDir())
+	cmd.Stdout = log
+	cmd.Stderr = log
+	cmd.Env = append(os.Environ(), "STATE_DIRECTORY="+t.TempDir())
 	must.NoError(t, cmd.Start())
 	d := daemon{cmd.Process.Pid, log.Name()}
 	t.Cleanup(func() {
 		kill := time.AfterFunc(30*time.Second, func() { t.Errorf("%s ignores SIGTERM", program); _ = cmd.Process.Kill() })
 		_ = cmd.Process.Signal(syscall.SIGTERM)
 		_ = cmd.Wait()
-		if kill.Stop(); t.Failed() {
+		kill.Stop()
+		if t.Failed() {
 			text := d.log()
 			t.Logf("%s:\n%s", program, text[max(0, len(text)-3000):])
 		}

@@ -59,7 +59,8 @@ func follow(t *testing.T, fault *atomic.Bool) map[string]time.Duration {
 	}
 	fault.Store(true)
 	defer fault.Store(false)
-	begin, took := time.Now(), map[string]time.Duration{}
+	begin := time.Now()
+	took := map[string]time.Duration{}
 	eventually(t, "both", func() string {
 		for name, at := range resolvers {
 			if took[name] == 0 && lookUp(at, "shop")() == only(west) {
@@ -87,7 +88,8 @@ func followsWithin(t *testing.T, fault *atomic.Bool, limit time.Duration) {
 }
 
 func TestBehindResolvers(t *testing.T) {
-	eastSite, westSite := startSite(t, east, east6), startSite(t, west)
+	eastSite := startSite(t, east, east6)
+	westSite := startSite(t, west)
 	startDirector(t, zoneFile("ttl 2\ndelay_loop 0.2\nconnect_timeout 2\nretry 0", ""))
 	eventually(t, only(east), lookUp(server, "shop"))
 	startResolvers(t)

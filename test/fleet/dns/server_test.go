@@ -87,7 +87,8 @@ func TestServer(t *testing.T) {
 					return
 				case <-time.After(10 * time.Millisecond):
 				}
-				if r, _, err := (&dns.Client{Timeout: time.Minute}).Exchange(question("shop", dns.TypeA), server+":53"); err != nil || len(r.Answer) != 1 || dns.Field(r.Answer[0], 1) != east {
+				r, _, err := (&dns.Client{Timeout: time.Minute}).Exchange(question("shop", dns.TypeA), server+":53")
+				if err != nil || len(r.Answer) != 1 || dns.Field(r.Answer[0], 1) != east {
 					t.Errorf("during the reload: %v, %v", r, err)
 					return
 				}

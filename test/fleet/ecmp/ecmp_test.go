@@ -51,7 +51,8 @@ func (s *site) persistence() {
 		used := map[byte]bool{}
 		for _, client := range s.newClients(vip, 101, 30) {
 			servers := s.whole("persistent", s.dial(6, client, netip.AddrPortFrom(vip, persistentPort)))
-			if used[servers[0]] = true; strings.Trim(servers, servers[:1]) != "" {
+			used[servers[0]] = true
+			if strings.Trim(servers, servers[:1]) != "" {
 				s.t.Errorf("%v reaches the servers %s", client, servers)
 			}
 		}

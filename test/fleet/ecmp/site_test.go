@@ -79,7 +79,8 @@ func (s *site) subtest(name string, f func(*site)) {
 }
 
 func (s *site) settings(v variant) fleet.Settings {
-	text, servers := v.more, lab.Servers
+	text := v.more
+	servers := lab.Servers
 	if v.withoutRS3 {
 		servers = servers[:2]
 	}
@@ -241,7 +242,8 @@ func (s *site) newClients(vip netip.Addr, first, n int) (addrs []netip.Addr) {
 		b := s.addr(lab.Client, vip).AsSlice()
 		b[len(b)-1] = byte(first + i)
 		a, _ := netip.AddrFromSlice(b)
-		addrs, commands = append(addrs, a), commands+"address add "+a.String()+" dev eth0"
+		addrs = append(addrs, a)
+		commands = commands + "address add " + a.String() + " dev eth0"
 		if a.Is6() {
 			commands += " nodad preferred_lft 0" // no other test's source
 		}

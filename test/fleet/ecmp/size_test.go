@@ -24,7 +24,8 @@ func (s *site) pathMTU() {
 		defer s.run(lab.Gate, "%s rule del table 100", ip)
 		for i, client := range s.newClients(vip, 201, 2) { // a server remembers each client's path
 			s.run(lab.Gate, "ip route add %v dev eth0 mtu lock 1280", client)
-			to, before := netip.AddrPortFrom(vip, []uint16{wlcPort, mhPort}[i]), s.counter(errors, "icmp")
+			to := netip.AddrPortFrom(vip, []uint16{wlcPort, mhPort}[i])
+			before := s.counter(errors, "icmp")
 			if ask(s.dial(1, client, to), 50_000) == "!" {
 				s.t.Errorf("%v: the transfer is broken", to)
 			}
@@ -56,7 +57,8 @@ func (s *site) fragments() {
 // echo repeats a datagram until it comes back, and returns the server's name. The first one may only teach a path's MTU.
 func (s *site) echo(c net.Conn, size int) (server string) {
 	s.t.Helper()
-	sent, buffer := lab.Pattern(0, size), make([]byte, 2*size)
+	sent := lab.Pattern(0, size)
+	buffer := make([]byte, 2*size)
 	s.await("a datagram comes back", func() bool {
 		_, _ = c.Write(sent) // it may report an ICMP error about an earlier one
 		must.NoError(s.t, c.SetReadDeadline(time.Now().Add(time.Second)))

@@ -62,7 +62,8 @@ func (h *host) configure(s service) {
 		capabilities = append(capabilities, "CAP_"+name)
 	}
 	spec.Process["capabilities"] = map[string]any{"bounding": capabilities, "effective": capabilities, "permitted": capabilities}
-	spec.Process["terminal"], spec.Root["readonly"] = false, s.ReadOnly
+	spec.Process["terminal"] = false
+	spec.Root["readonly"] = s.ReadOnly
 	if h.count == 0 {
 		for _, volume := range s.Volumes {
 			from, to, _ := strings.Cut(volume, ":")
@@ -94,7 +95,8 @@ func (h *host) start(s service) *container {
 	h.count++
 	c := &container{host: h, name: fmt.Sprint(h.lab.Config.Name, "-", h.count)}
 	c.runc = h.command("run", "--bundle", h.bundle, c.name)
-	c.runc.Stdout, c.runc.Stderr = &c.log, &c.log
+	c.runc.Stdout = &c.log
+	c.runc.Stderr = &c.log
 	must.NoError(h.t, c.runc.Start())
 	h.t.Cleanup(func() {
 		_ = h.command("delete", "--force", c.name).Run() // it may have ended
@@ -118,7 +120,8 @@ func (c *container) await(command []string, status int, text string) {
 	c.t.Helper()
 	harness.Eventually(c.t, func() string {
 		cmd := c.command(append([]string{"exec", c.name}, command...)...)
-		if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != status || !strings.Contains(string(out), text) {
+		out, _ := cmd.CombinedOutput()
+		if cmd.ProcessState.ExitCode() != status || !strings.Contains(string(out), text) {
 			return fmt.Sprintf("%v: %v: %s", command, cmd.ProcessState, out)
 		}
 		return ""

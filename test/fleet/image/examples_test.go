@@ -58,7 +58,8 @@ func TestExamplesAgree(t *testing.T) {
 		Spec struct{ Template struct{ Spec pod } }
 	}
 	readExample(t, "kubernetes.yaml", &file)
-	c, paths := file.Spec.Template.Spec.Containers[0], map[string]string{}
+	c := file.Spec.Template.Spec.Containers[0]
+	paths := map[string]string{}
 	for _, v := range file.Spec.Template.Spec.Volumes {
 		paths[v.Name] = v.HostPath.Path
 	}

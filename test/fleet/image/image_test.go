@@ -43,14 +43,16 @@ func configuration(l *lab.Lab, service netip.AddrPort) string {
 }
 
 func TestImage(t *testing.T) {
-	image, s := filepath.Join(t.TempDir(), "drover.tar"), composeService(t)
+	image := filepath.Join(t.TempDir(), "drover.tar")
+	s := composeService(t)
 	run(t, "env", "PROGRAM="+harness.Program, "../../../deploy/image.sh", version(t), runtime.GOARCH, image)
 	run(t, "skopeo", "inspect", "docker-archive:"+image+":"+s.Image)
 
 	l, err := lab.Up(t.Context(), lab.Config{Name: leftover.Prefix() + "image", Program: harness.Program, Family: lab.V4})
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, l.Down()) })
-	h, vip := newHost(t, l, image), netip.AddrPortFrom(l.Topology.VIPs[0], 80)
+	h := newHost(t, l, image)
+	vip := netip.AddrPortFrom(l.Topology.VIPs[0], 80)
 	must.NoError(t, os.WriteFile(h.path("/etc/keepalived")+"/keepalived.conf", []byte(configuration(l, vip)), 0o644))
 	_, err = l.Exec(t.Context(), lab.Director, "ip", "address", "flush", "dev", "eth0", "to", vip.Addr().String()) // VRRP adds it
 	must.NoError(t, err)

@@ -25,7 +25,8 @@ func testPasswords(t *testing.T, c *company.Company) {
 	has(t, s.admin.call("GET /console/audit"), `"user":"ldap:li"`, "logged in by LDAP")
 	refused := s.admin.call("GET /console/audit?refused=true")
 	has(t, refused, `"user":"ldap:out"`, "in no group", "several entries", "no such user")
-	if all := refused + s.Log(); strings.Contains(all, "an*") || strings.Contains(all, "a guess") || strings.Contains(all, "searcher's") {
+	all := refused + s.Log()
+	if strings.Contains(all, "an*") || strings.Contains(all, "a guess") || strings.Contains(all, "searcher's") {
 		t.Errorf("what was typed, or a secret, is in: %s", all)
 	}
 	s.browser().logIn("200", "vic", password).want("403", "GET /console/directory")
@@ -90,7 +91,8 @@ func testLockout(t *testing.T, c *company.Company) {
 		}
 	}
 	// A slow machine regains tries meanwhile, but fewer than the 10 that an address has by itself.
-	late, got := s.browser(), ""
+	late := s.browser()
+	got := ""
 	for i := 0; i < 9 && !strings.Contains(got, "too_many_tries"); i++ {
 		got = late.call("POST /console/login", "user", "ＶＩＣ", "password", "a guess")
 	}
@@ -102,7 +104,9 @@ func testLeaving(t *testing.T, c *company.Company) {
 	s := newSite(t, c, []string{c.Directory.LDAPS})
 	c.Directory.Change(t, hire("lou", "lou")+"\n"+hire("max", "max")+"\n"+hire("vic2", "pat")+
 		"\ndn: "+company.Group("viewers")+"\nchangetype: modify\nadd: memberUid\nmemberUid: pat\n")
-	lou, max, pat := s.browser().logIn("200", "lou", password), s.browser().logIn("200", "max", password), s.browser().logIn("200", "pat", password)
+	lou := s.browser().logIn("200", "lou", password)
+	max := s.browser().logIn("200", "max", password)
+	pat := s.browser().logIn("200", "pat", password)
 	revoked := []*browser{lou.program("lou", "read"), max.program("max", "read"), pat.program("high", "operate")}
 	low := pat.program("low", "read")
 

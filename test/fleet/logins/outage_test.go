@@ -17,7 +17,8 @@ func testFrozen(t *testing.T, c *company.Company) {
 	s := newSite(t, c, []string{slapd.LDAPS})
 	slapd.Freeze(t, true)
 	const tries, waiting = 12, 4
-	office, answers := s.browser(), make(chan string, tries)
+	office := s.browser()
+	answers := make(chan string, tries)
 	for range tries {
 		go func() { answers <- office.call("POST /console/login", "user", "ann", "password", password) }()
 	}
@@ -63,7 +64,8 @@ func testOutage(t *testing.T, c *company.Company) {
 	s.admin.await("StartTLS: no answer within 1s", "GET /console/directory")
 	has(t, s.Log(), "A directory server is down")
 	out, ok := s.Shell("check-login", "ann")
-	if has(t, oneLine(out), "TLS: no answer within 1s", "FAILED user"); ok {
+	has(t, oneLine(out), "TLS: no answer within 1s", "FAILED user")
+	if ok {
 		t.Error("check-login succeeds")
 	}
 
@@ -87,10 +89,12 @@ func oneLine(text string) string { return strings.Join(strings.Fields(text), " "
 func testCheckLogin(t *testing.T, c *company.Company) {
 	servers := []string{c.Directory.LDAPS}
 	s := newSite(t, c, servers)
-	right, wrong := c.Write(t, "right", password+"\n"), c.Write(t, "wrong", "a guess")
+	right := c.Write(t, "right", password+"\n")
+	wrong := c.Write(t, "wrong", "a guess")
 	out, ok := s.Shell("check-login", "ann", "--password-file", right)
 	t.Log("\n" + out)
-	if has(t, oneLine(out), "ok role administer, from cn=admins", "HTTP/"+company.Host, "ok password"); !ok {
+	has(t, oneLine(out), "ok role administer, from cn=admins", "HTTP/"+company.Host, "ok password")
+	if !ok {
 		t.Errorf("it fails: %s", out)
 	}
 

@@ -27,7 +27,8 @@ func (s *site) awaitFound(block, servers int, text string) {
 	s.t.Helper()
 	s.await("", func() string {
 		d := s.found(block)
-		if trouble := d.Error + strings.Join(d.Skipped, " "); d.Name == "" || len(d.Servers) != servers || !strings.Contains(trouble, text) || text == "" && trouble != "" {
+		trouble := d.Error + strings.Join(d.Skipped, " ")
+		if d.Name == "" || len(d.Servers) != servers || !strings.Contains(trouble, text) || text == "" && trouble != "" {
 			return fmt.Sprintf("%d servers, %q", len(d.Servers), trouble)
 		}
 		return ""
@@ -37,7 +38,8 @@ func (s *site) awaitFound(block, servers int, text string) {
 func TestDNS(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	serial, crowd := 0, ""
+	serial := 0
+	crowd := ""
 	for i := range 60 { // too many for UDP
 		crowd += fmt.Sprintf("_many._tcp SRV 0 0 %d a-long-name-for-server-%d\na-long-name-for-server-%[2]d A 198.51.100.11\n", 1000+i, i)
 	}

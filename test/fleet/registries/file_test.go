@@ -20,7 +20,8 @@ func targets(servers ...string) string {
 		if !strings.Contains(server, ".") {
 			server = network + server
 		}
-		if groups[i] = fmt.Sprintf(`{"targets": [%q]}`, server); hasWeight {
+		groups[i] = fmt.Sprintf(`{"targets": [%q]}`, server)
+		if hasWeight {
 			groups[i] = fmt.Sprintf(`{"targets": [%q], "labels": {"weight": %q}}`, server, weight)
 		}
 	}

@@ -31,7 +31,8 @@ func (s *site) openWebSocket(node, address string) (c net.Conn) {
 	fmt.Fprint(c, "GET / HTTP/1.1\r\nHost: app\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")
 	answer, err := http.ReadResponse(bufio.NewReader(c), nil)
 	must.NoError(s.t, err)
-	if answer.Body.Close(); answer.StatusCode != http.StatusSwitchingProtocols {
+	answer.Body.Close()
+	if answer.StatusCode != http.StatusSwitchingProtocols {
 		s.t.Fatalf("%s answers %s", address, answer.Status)
 	}
 	return c

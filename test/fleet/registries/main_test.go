@@ -87,10 +87,12 @@ func (s *site) start(args ...string) *exec.Cmd {
 	s.t.Helper()
 	var log strings.Builder
 	cmd := s.Command(context.Background(), args[0], args[1:]...)
-	cmd.Stdout, cmd.Stderr = &log, &log
+	cmd.Stdout = &log
+	cmd.Stderr = &log
 	must.NoError(s.t, s.Start(lab.Director, cmd))
 	s.t.Cleanup(func() {
-		if stop(cmd); s.t.Failed() {
+		stop(cmd)
+		if s.t.Failed() {
 			s.t.Logf("%s:\n%s", args, log.String()[max(0, log.Len()-2000):])
 		}
 	})

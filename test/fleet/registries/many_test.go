@@ -32,7 +32,8 @@ func TestMany(t *testing.T) {
 	s := newSite(t)
 	crowd := make([]string, blocks*perBlock)
 	for i := range crowd {
-		if crowd[i] = fmt.Sprintf("11:%d=0", firstPort+i); i%perBlock == 0 {
+		crowd[i] = fmt.Sprintf("11:%d=0", firstPort+i)
+		if i%perBlock == 0 {
 			crowd[i] = strings.TrimSuffix(crowd[i], "=0")
 		}
 	}
@@ -84,7 +85,8 @@ func TestMany(t *testing.T) {
 		{"director", "0", lab.Client, vip + ":80", crowd[:perBlock], s.directorPID()},
 		{"proxy", "all", lab.Director, "127.0.0.1:8088", crowd, s.proxy.Process.Pid},
 	} {
-		cpu, start := s.cpuTime(layer.pid), time.Now()
+		cpu := s.cpuTime(layer.pid)
+		start := time.Now()
 		var times []time.Duration
 		servers := slices.Clone(layer.others)
 		for range rounds {
@@ -95,7 +97,8 @@ func TestMany(t *testing.T) {
 					t.Fatalf("the %s sends no client to port %d", layer.name, port)
 				}
 			}
-			times, servers = append(times, time.Since(began).Round(time.Millisecond)), append(servers, fmt.Sprint("11:", port, "=0"))
+			times = append(times, time.Since(began).Round(time.Millisecond))
+			servers = append(servers, fmt.Sprint("11:", port, "=0"))
 			port++
 		}
 		slices.Sort(times)

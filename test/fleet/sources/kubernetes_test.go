@@ -56,8 +56,10 @@ func (k *kubernetes) addSlice(service, name, kind string, port int, addresses ..
 
 func TestKubernetes(t *testing.T) {
 	t.Parallel()
-	folder, bin := t.TempDir(), installed(t, "programs")
-	server, client := newCertificate(t, folder, "server"), newCertificate(t, folder, "drover")
+	folder := t.TempDir()
+	bin := installed(t, "programs")
+	server := newCertificate(t, folder, "server")
+	client := newCertificate(t, folder, "drover")
 	source := func(ca, settings string) string {
 		return fmt.Sprintf("kubernetes {\n server %s\n namespace shop\n ca_file %s.crt\n %s\n }", apiServer, ca, settings)
 	}
@@ -144,7 +146,8 @@ func TestKubernetes(t *testing.T) {
 	k.addSlice("many", "one", "IPv4", 80, servers+"11")
 	s.awaitPool("many", "11:80=1")
 	for first := 0; first < crowd; first += 125 {
-		addresses, port := make([]string, 125), 0
+		addresses := make([]string, 125)
+		port := 0
 		for i := range addresses {
 			addresses[i], port = member(first + i)
 		}

@@ -66,10 +66,12 @@ func (s *site) start(node string, args ...string) *peer {
 	must.NoError(s.t, err)
 	defer log.Close()
 	p := &peer{t: s.t, cmd: s.Command(context.Background(), args[0], args[1:]...), log: log.Name()}
-	p.cmd.Stdout, p.cmd.Stderr = log, log
+	p.cmd.Stdout = log
+	p.cmd.Stderr = log
 	must.NoError(s.t, s.Start(node, p.cmd))
 	s.t.Cleanup(func() {
-		if p.kill(); s.t.Failed() {
+		p.kill()
+		if s.t.Failed() {
 			text := p.output()
 			s.t.Logf("%s:\n%s", strings.Join(args, " "), text[max(0, len(text)-1500):])
 		}

@@ -171,7 +171,8 @@ func (s *site) quickAmongMany(setWeight func(weight int)) {
 		begin := time.Now()
 		setWeight(i % 2)
 		s.await(fmt.Sprint(" 11:80=", i%2), func() string { return " " + s.pool("many") })
-		if times = append(times, time.Since(begin).Round(time.Millisecond)); i >= 2 && slices.Min(times) < most {
+		times = append(times, time.Since(begin).Round(time.Millisecond))
+		if i >= 2 && slices.Min(times) < most {
 			s.t.Logf("a change among %d servers is in force after %v", crowd, times)
 			return
 		}

@@ -91,7 +91,8 @@ func instance(address string, port, weight int) string {
 
 func TestZooKeeper(t *testing.T) {
 	t.Parallel()
-	folder, modules := t.TempDir(), installed(t, "dubbo")
+	folder := t.TempDir()
+	modules := installed(t, "dubbo")
 	source := func(settings string) string { // the resolver refuses a name in .onion without asking any server
 		return "zookeeper {\n hosts gone.onion. " + zooKeeperAt + "\n " + settings + "\n }"
 	}
@@ -184,7 +185,8 @@ func callThroughVIP(z *zooKeeper, modules string) {
 	call := func(want ...string) {
 		s.t.Helper()
 		got := strings.Fields(s.run(lab.Client, node("consumer.js", s.service("greeter"), "2")...))
-		if slices.Sort(got); !slices.Equal(got, want) {
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
 			s.t.Errorf("the consumers' calls went to %q, not %q", got, want)
 		}
 	}

@@ -54,7 +54,8 @@ func (m machine) shell(script string) string {
 func (m machine) start(name, command, network, listens string) {
 	m.Helper()
 	cmd := exec.Command("sh", "-c", fmt.Sprintf("exec %s >%s.log 2>&1", m.local(command), name))
-	cmd.Dir, cmd.SysProcAttr = m.root, &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
+	cmd.Dir = m.root
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 	must.NoError(m.T, cmd.Start())
 	m.Cleanup(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM) // it may have ended

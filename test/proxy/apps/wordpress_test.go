@@ -40,7 +40,8 @@ const planted = `<?php echo "RAN", 6 * 7; `
 
 // picture returns a PNG file of about 1 MB.
 func picture() string {
-	noise, file := image.NewNRGBA(image.Rect(0, 0, 500, 500)), new(strings.Builder)
+	noise := image.NewNRGBA(image.Rect(0, 0, 500, 500))
+	file := new(strings.Builder)
 	must.Get(rand.Read(noise.Pix))
 	must.Get(0, png.Encode(file, noise))
 	return file.String()
@@ -102,7 +103,8 @@ func (m machine) useWordPress() {
 
 	text := picture() + planted
 	file := author.upload("/wp-json/wp/v2/media"+nonce, "flock.png", text).is(201, `"source_url":"http:\\/\\/example.com([^"]+flock\.png)"`)
-	if file = strings.ReplaceAll(file, `\`, ""); reader.get(file).text != text {
+	file = strings.ReplaceAll(file, `\`, "")
+	if reader.get(file).text != text {
 		m.Errorf("%s differs from the upload", file)
 	}
 	m.write("var/www/wordpress/wp-content/uploads/x.php", planted)

@@ -96,7 +96,8 @@ func startProxy(t *testing.T, port string) string {
 func unpack(t *testing.T) string {
 	caches, err := os.UserCacheDir()
 	must.NoError(t, err)
-	downloads, folder := filepath.Join(caches, "drover", "npm"), t.TempDir()
+	downloads := filepath.Join(caches, "drover", "npm")
+	folder := t.TempDir()
 	must.NoError(t, os.MkdirAll(downloads, 0o755))
 	for _, p := range packages {
 		archive := filepath.Join(downloads, p.name+"-"+p.version+".tgz")

@@ -82,11 +82,13 @@ func failover(t *testing.T, who, how string, interval float64, rounds int) {
 			d.start(high, who, more, 150)
 		}
 		settled := time.Duration(max(interval*6, 1.5) * float64(time.Second))
-		begin, last := time.Now(), time.Time{}
+		begin := time.Now()
+		last := time.Time{}
 		for other := begin; time.Since(other) < settled; { // until the higher alone has sent for a while
 			select {
 			case a := <-adverts:
-				if last = a.at; a.from == 2 {
+				last = a.at
+				if a.from == 2 {
 					other = a.at
 				}
 			case <-time.After(20 * time.Second):

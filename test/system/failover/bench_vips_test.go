@@ -30,7 +30,10 @@ func TestBenchManyVIPs(t *testing.T) {
 		for _, who := range []string{"keepalived", "drover"} {
 			t.Run(fmt.Sprint(n, who), func(t *testing.T) {
 				d := newDuo(t)
-				adverts, held, announced, released := d.listen(), make(chan sighting, 100_000), make(chan sighting, 100_000), make(chan sighting, 100_000)
+				adverts := d.listen()
+				held := make(chan sighting, 100_000)
+				announced := make(chan sighting, 100_000)
+				released := make(chan sighting, 100_000)
 				d.watchVIPs(held, released)
 				d.listenARP(announced)
 				d.startWithVIPs(who, n)
@@ -73,7 +76,8 @@ func (d *duo) startWithVIPs(who string, n int) {
 		d.start(low, who, more, 100)
 		return
 	}
-	file, run := filepath.Join(d.folder, "vips.conf"), filepath.Join(d.folder, "run")
+	file := filepath.Join(d.folder, "vips.conf")
+	run := filepath.Join(d.folder, "run")
 	text := "vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n priority 100\n" + more + "\n}\n" + services
 	must.NoError(d.t, os.WriteFile(file, []byte(text), 0o644))
 	cmd := exec.Command(system.Program(), "director", "-l", "-f", file)

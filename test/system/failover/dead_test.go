@@ -24,7 +24,8 @@ func (d *duo) keep(n, text string) {
 	must.NoError(d.t, err)
 	defer log.Close()
 	cmd := exec.Command("ip", "netns", "exec", d.node(n), system.Program(), "director", "-l", "-f", file)
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	cmd.Env = append(os.Environ(), "DROVER_RUN="+filepath.Join(d.folder, "run"))
 	must.NoError(d.t, cmd.Start())
 	d.runs[n] = cmd

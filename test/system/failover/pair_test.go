@@ -59,10 +59,12 @@ func newPair(t *testing.T, mode lab.Mode, routers string) *pair {
 	t.Helper()
 	cfg := lab.Config{Mode: mode, Directors: 2, OwnVRRP: routers != ""}
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
-	text, more := withSync+routers, map[lab.Family]string{}
+	text := withSync + routers
+	more := map[lab.Family]string{}
 	if mode == lab.FNAT {
 		text += "local_address_group local {\n 192.0.2.200-201\n 2001:db8:2::200\n}\n"
-		more[lab.V4], more[lab.V6] = "laddr_group_name local\n syn_proxy", "laddr_group_name local"
+		more[lab.V4] = "laddr_group_name local\n syn_proxy"
+		more[lab.V6] = "laddr_group_name local"
 	}
 	text += poolOf(cfg, lab.V4, more[lab.V4], 1, 2, 3) + poolOf(cfg, lab.V6, more[lab.V6], 1, 2, 3)
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
@@ -164,7 +166,8 @@ func TestFailoverByHand(t *testing.T) {
 	if out := p.Run(first, "drover vrrp"); strings.Count(out, "stays BACKUP for ") != 2 {
 		t.Errorf("drover vrrp on %s:\n%s", first, out)
 	}
-	if out, err := p.Try(first, "drover failover VI_4"); err == nil || !strings.Contains(err.Error(), "VI_4 is BACKUP here") {
+	out, err := p.Try(first, "drover failover VI_4")
+	if err == nil || !strings.Contains(err.Error(), "VI_4 is BACKUP here") {
 		t.Errorf("given up twice: %s, %v", out, err)
 	}
 	p.Run(first, "drover failover VI_6 --back")

@@ -25,7 +25,8 @@ func TestNoAccept(t *testing.T) {
 						return fmt.Sprintf("%s: %s: %s", when, said, text)
 					}
 					// On a busy machine, isRefused may time out before it has sent anything.
-					if out, err := exec.Command("ip", "-n", d.node(low), "neigh", "show", duoVIP).CombinedOutput(); err != nil || !strings.Contains(string(out), "lladdr") {
+					out, err := exec.Command("ip", "-n", d.node(low), "neigh", "show", duoVIP).CombinedOutput()
+					if err != nil || !strings.Contains(string(out), "lladdr") {
 						return fmt.Sprintf("%s: the VIP's MAC: %v: %s", when, err, out)
 					}
 					return ""
@@ -42,7 +43,8 @@ func TestNoAccept(t *testing.T) {
 			d.start(high, who, fmt.Sprintf(more, "accept"), 150)
 			try("begun again", "accept", true)
 			d.end(high, unix.SIGTERM)
-			if out, err := exec.Command("ip", "netns", "exec", d.node(high), "nft", "list", "tables").CombinedOutput(); err != nil || who == "drover" && len(out) > 0 {
+			out, err := exec.Command("ip", "netns", "exec", d.node(high), "nft", "list", "tables").CombinedOutput()
+			if err != nil || who == "drover" && len(out) > 0 {
 				t.Errorf("after the end: %v: %s", err, out)
 			}
 		})

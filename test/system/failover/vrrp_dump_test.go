@@ -88,7 +88,8 @@ func TestDumps(t *testing.T) {
 	}
 	theirs := strings.Split(kd, "\n") // which has more: of its processes and sockets
 	for line := range strings.Lines(dd) {
-		if line = strings.TrimRight(line, "\n"); !strings.Contains(line, "Last transition") && !slices.Contains(theirs, line) {
+		line = strings.TrimRight(line, "\n")
+		if !strings.Contains(line, "Last transition") && !slices.Contains(theirs, line) {
 			t.Errorf("data: keepalived has no line %q", line)
 		}
 	}

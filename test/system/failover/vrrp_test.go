@@ -83,7 +83,8 @@ func (d *duo) run(n, who, file string) {
 	must.NoError(d.t, err)
 	defer log.Close()
 	cmd := exec.Command("ip", line...)
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	cmd.Env = append(os.Environ(), "DROVER_RUN="+filepath.Join(d.folder, "run"), "TMPDIR="+d.folder) // for the dumps
 	must.NoError(d.t, cmd.Start())
 	d.runs[n] = cmd
@@ -245,7 +246,8 @@ func TestSlowVRRPPairs(t *testing.T) {
 func TestVRRPGroup(t *testing.T) {
 	t.Parallel()
 	d := newDuo(t)
-	bad, told := filepath.Join(d.folder, "bad"), filepath.Join(d.folder, "told")
+	bad := filepath.Join(d.folder, "bad")
+	told := filepath.Join(d.folder, "told")
 	program := filepath.Join(d.folder, "program")
 	must.NoError(t, os.WriteFile(program, []byte("#!/bin/sh\necho \"$*\" >> "+told+"\n"), 0o755))
 	text := "global_defs {\n script_user root\n}\nvrrp_script good {\n script \"/usr/bin/test ! -e " + bad + "\"\n interval 1\n fall 2\n}\n" +

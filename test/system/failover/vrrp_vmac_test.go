@@ -45,7 +45,8 @@ func TestVMAC(t *testing.T) {
 	if text := in(high, "ip", "route", "show", "192.0.2.0/24"); strings.Contains(text, "vrrp") {
 		t.Errorf("the host's own packets go by the VMAC: %s", text)
 	}
-	if text := in(low, "timeout", "60", "tcpdump", "-Z", "root", "-i", "eth0", "-nne", "-c", "1", "proto 112"); !strings.Contains(text, mac+" > 01:00:5e:00:00:12") || !strings.Contains(text, "vrid 51") {
+	text := in(low, "timeout", "60", "tcpdump", "-Z", "root", "-i", "eth0", "-nne", "-c", "1", "proto 112")
+	if !strings.Contains(text, mac+" > 01:00:5e:00:00:12") || !strings.Contains(text, "vrid 51") {
 		t.Errorf("an advert: %s", text)
 	}
 	d.end(high, unix.SIGKILL)

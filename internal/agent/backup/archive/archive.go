@@ -32,7 +32,8 @@ var ErrNoIdentity = errors.New("the backup is encrypted: give the age key with -
 // Write stores the output of the callback fill, compressed, as name.zst. If the repository has public keys, it also encrypts
 // the file and names it name.zst.age.
 func (r *Repository) Write(ctx context.Context, name string, fill func(io.Writer) error) (File, error) {
-	h, name := newHasher(), r.fullName(name)
+	h := newHasher()
+	name = r.fullName(name)
 	err := tool.Pipe(
 		func(w io.Writer) error { return r.seal(io.MultiWriter(w, h), fill) },
 		func(in io.Reader) error { return r.Put(ctx, name, in) })
@@ -49,7 +50,8 @@ func (r *Repository) WriteSpooled(ctx context.Context, name, folder string, fill
 	if err := os.Remove(spool.Name()); err != nil {
 		return File{}, err
 	}
-	h, name := newHasher(), r.fullName(name)
+	h := newHasher()
+	name = r.fullName(name)
 	err = tool.Pipe(
 		func(w io.Writer) error { return r.seal(w, fill) },
 		func(in io.Reader) error { _, err := io.Copy(io.MultiWriter(spool, h), in); return err })

@@ -25,13 +25,15 @@ func TestDamageIsLocated(t *testing.T) {
 
 func TestRecord(t *testing.T) {
 	type record struct{ Name Text }
-	want, got := record{"\xd6\xd0 中%41+\n\ufffd"}, record{}
+	want := record{"\xd6\xd0 中%41+\n\ufffd"}
+	got := record{}
 	text, _ := encode(want)
 	if err := decode("r", text, &got); err != nil || got != want {
 		t.Fatalf("got %q, %v; want %q", got, err, want)
 	}
 	for i := range text {
-		if text[i]++; decode("r", text, &got) == nil || decode("r", text[:i], &got) == nil {
+		text[i]++
+		if decode("r", text, &got) == nil || decode("r", text[:i], &got) == nil {
 			t.Errorf("a change at byte %d goes unnoticed", i)
 		}
 		text[i]--

@@ -62,7 +62,9 @@ func (h *hasher) Write(p []byte) (int, error) {
 	for rest := p; len(rest) > 0; {
 		n := min(int64(len(rest)), h.block-h.size%h.block)
 		h.sum.Write(rest[:n])
-		if h.size, rest = h.size+n, rest[n:]; h.size%h.block == 0 {
+		h.size = h.size + n
+		rest = rest[n:]
+		if h.size%h.block == 0 {
 			h.mark()
 		}
 	}
@@ -70,13 +72,15 @@ func (h *hasher) Write(p []byte) (int, error) {
 }
 
 func (h *hasher) mark() {
-	if h.marks = append(h.marks, h.text()[:markDigits]); len(h.marks) < maxMarks {
+	h.marks = append(h.marks, h.text()[:markDigits])
+	if len(h.marks) < maxMarks {
 		return
 	}
 	for i := range maxMarks / 2 {
 		h.marks[i] = h.marks[2*i+1]
 	}
-	h.marks, h.block = h.marks[:maxMarks/2], 2*h.block
+	h.marks = h.marks[:maxMarks/2]
+	h.block = 2 * h.block
 }
 
 func (h *hasher) text() string { return hex.EncodeToString(h.sum.Sum(nil)) }

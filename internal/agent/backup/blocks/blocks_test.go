@@ -49,7 +49,8 @@ func TestChain(t *testing.T) {
 		{map[string]string{"a@002d": "", "empty": long}, "a@002d@0 empty@0 empty@4194304 empty@4210688"},
 		{map[string]string{"empty": long[:len(long)-1] + "y"}, "empty@4194304 empty@4210688"},
 	} {
-		folder, next := t.TempDir(), filepath.Join(t.TempDir(), "data")
+		folder := t.TempDir()
+		next := filepath.Join(t.TempDir(), "data")
 		for name, text := range step.files {
 			must.NoError(t, os.MkdirAll(filepath.Dir(folder+"/"+name), 0o700))
 			if !strings.HasSuffix(name, "/") {
@@ -69,7 +70,8 @@ func TestChain(t *testing.T) {
 			t.Errorf("the members of archive %d (-want +got):\n%s", i, diff)
 		}
 		must.NoError(t, Unpack(&packed, next, restored))
-		if restored = next; !cmp.Equal(read(t, folder), read(t, restored)) {
+		restored = next
+		if !cmp.Equal(read(t, folder), read(t, restored)) {
 			t.Fatalf("archive %d unpacks to other files", i)
 		}
 	}
@@ -81,7 +83,8 @@ func TestBadMembers(t *testing.T) {
 		out := tar.NewWriter(&packed)
 		must.NoError(t, out.WriteHeader(&h))
 		must.NoError(t, out.Close())
-		if err := Unpack(&packed, filepath.Join(t.TempDir(), "new"), t.TempDir()); err == nil || !strings.Contains(err.Error(), "expected") {
+		err := Unpack(&packed, filepath.Join(t.TempDir(), "new"), t.TempDir())
+		if err == nil || !strings.Contains(err.Error(), "expected") {
 			t.Errorf("%s: got %v", h.Name, err)
 		}
 	}

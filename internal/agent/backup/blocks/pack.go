@@ -79,7 +79,8 @@ func (p *packer) file(ctx context.Context, path string, f *os.File) error {
 	for offset := int64(0); err == nil && offset < stat.Size(); offset += maxRun {
 		chunk := p.buffer[:min(maxRun, stat.Size()-offset)]
 		_, err = io.ReadFull(f, chunk)
-		if err = errors.Join(err, context.Cause(ctx)); err == nil {
+		err = errors.Join(err, context.Cause(ctx))
+		if err == nil {
 			err = p.chunk(path, offset, chunk)
 		}
 	}
@@ -94,7 +95,8 @@ func (p *packer) chunk(path string, offset int64, data []byte) error {
 	start := 0 // of the current run
 	for at := 0; at < len(data); at += blockSize {
 		end := min(at+blockSize, len(data))
-		sum, before := sha256.Sum256(data[at:end]), len(p.now.Files[path])
+		sum := sha256.Sum256(data[at:end])
+		before := len(p.now.Files[path])
 		p.now.Files[path] = append(p.now.Files[path], sum[:hashSize]...)
 		if p.base == nil {
 			continue

@@ -71,7 +71,8 @@ func Load(ctx context.Context, r *archive.Repository) (*Catalog, error) {
 
 func load(ctx context.Context, r *archive.Repository, id string, files []store.File) (*Backup, error) {
 	get := func(name string, v any) error { // only what was listed, so that records and sizes are of the same time
-		if name = path.Join(id, name); !slices.ContainsFunc(files, func(f store.File) bool { return f.Name == name }) {
+		name = path.Join(id, name)
+		if !slices.ContainsFunc(files, func(f store.File) bool { return f.Name == name }) {
 			return fs.ErrNotExist
 		}
 		return r.GetRecord(ctx, name, v)
@@ -82,7 +83,8 @@ func load(ctx context.Context, r *archive.Repository, id string, files []store.F
 		err = &archive.DamageError{Name: path.Join(id, entryName), Problem: "it belongs in the folder " + b.ID}
 	}
 	if err == nil {
-		if err = get(CheckName, &b.Check); errors.Is(err, fs.ErrNotExist) || archive.Damaged(err) {
+		err = get(CheckName, &b.Check)
+		if errors.Is(err, fs.ErrNotExist) || archive.Damaged(err) {
 			err = nil // not verified
 		}
 	}

@@ -51,7 +51,8 @@ func TestOnlyASoundBackupExpiresAnother(t *testing.T) {
 		{"no entry", entryName, nil, "valid broken"},
 	} {
 		h := history("F0 F1 i2")
-		r, name := stored(t, h), h.Backups[1].ID+"/"+row.file
+		r := stored(t, h)
+		name := h.Backups[1].ID + "/" + row.file
 		switch content := row.content.(type) {
 		case nil:
 			must.NoError(t, r.Remove(t.Context(), name))
@@ -87,7 +88,8 @@ func (f failing) Remove(ctx context.Context, name string) error {
 
 func TestInterruptedRemovalLeavesNoBackup(t *testing.T) {
 	h := history("F0")
-	r, id := stored(t, h), h.Backups[0].ID
+	r := stored(t, h)
+	id := h.Backups[0].ID
 	if err := RemoveFolder(t.Context(), &archive.Repository{Store: failing{r.Store}}, id); !errors.Is(err, io.ErrClosedPipe) {
 		t.Errorf("got %v, want the store's error", err)
 	}

@@ -11,7 +11,8 @@ func TestFormat2Opens(t *testing.T) {
 	if err := archive.LoadRecord("testdata/backup-2.json", &e); err != nil {
 		t.Fatal(err)
 	}
-	if got := e.Database.Server().String(); got != "MySQL 8.4.2" || e.Format() != 2 || e.Database.Position.GTID == "" {
+	got := e.Database.Server().String()
+	if got != "MySQL 8.4.2" || e.Format() != 2 || e.Database.Position.GTID == "" {
 		t.Errorf("got %s in format %d, at %+v", got, e.Format(), e.Database.Position)
 	}
 }

@@ -97,7 +97,8 @@ type Area struct {
 // sizes and the count come from the newest backup of any server, the mounts only from that server's.
 func (c *Catalog) Baseline(server string) (base Baseline) {
 	if b := c.Newest(func(b *Backup) bool { return b.Baseline != nil }); b != nil {
-		base.Areas, base.Tables = b.Baseline.Areas, b.Baseline.Tables
+		base.Areas = b.Baseline.Areas
+		base.Tables = b.Baseline.Tables
 	} else if b := c.Newest(func(b *Backup) bool { return b.Unreadable == nil && !b.Partial }); b != nil { // Drover 0.2.0 took it
 		if b.Files != nil {
 			base.Areas = []Area{{"/", b.Files.Count, b.Files.Bytes}}

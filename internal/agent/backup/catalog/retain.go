@@ -22,17 +22,20 @@ type Retention struct {
 // Only a backup that is at least as complete can expire another. So an incomplete backup never expires a complete one,
 // but does expire older backups that lack the same.
 func (c *Catalog) Keep(r Retention) map[*Backup]string {
-	keep, done := map[*Backup]string{}, map[*Backup]bool{}
+	keep := map[*Backup]string{}
+	done := map[*Backup]bool{}
 	for _, b := range c.Backups {
 		if !done[b] {
 			for peer, reason := range c.keepPeers(r, b) {
-				if done[peer] = true; reason != "" {
+				done[peer] = true
+				if reason != "" {
 					keep[peer] = reason
 				}
 			}
 		}
 	}
-	if b := c.Newest(func(b *Backup) bool { return b.Valid() && !b.Partial && !b.Check.Proven.IsZero() }); b != nil && keep[b] == "" {
+	b := c.Newest(func(b *Backup) bool { return b.Valid() && !b.Partial && !b.Check.Proven.IsZero() })
+	if b != nil && keep[b] == "" {
 		keep[b] = "last proven restore"
 	}
 	c.KeepBases(keep)
@@ -57,7 +60,8 @@ func (c *Catalog) KeepBases(keep map[*Backup]string) {
 // the reason to keep each, or "" if it expires.
 func (c *Catalog) keepPeers(r Retention, one *Backup) map[*Backup]string {
 	reasons := map[*Backup]string{}
-	fulls, covered := 0, false
+	fulls := 0
+	covered := false
 	var age span
 	for _, b := range slices.Backward(c.Backups) {
 		if !b.Covers(one.Missing()) {
@@ -73,7 +77,8 @@ func (c *Catalog) keepPeers(r Retention, one *Backup) map[*Backup]string {
 			reasons[b] = ""
 		}
 		if !b.Missing().Has(Unknown) && b.Valid() && !b.Check.Failed {
-			if covered = age.add(b.Time) >= r.For; b.Kind == Full {
+			covered = age.add(b.Time) >= r.For
+			if b.Kind == Full {
 				fulls++
 			}
 		}

@@ -16,15 +16,18 @@ const day = 24 * time.Hour
 func history(text string) *Catalog {
 	c := new(Catalog)
 	for i, word := range strings.Fields(text) {
-		days, base := 0, i-1
+		days := 0
+		base := i - 1
 		_, _ = fmt.Sscanf(word[1:], "%d<%d", &days, &base)
 		b := &Backup{Entry: Entry{Kind: Full, Time: time.Unix(1.8e9, 0).Add(time.Duration(days) * day), Partial: strings.Contains(word, "?")}}
 		_, mounts, _ := strings.Cut(word, "~")
 		for _, name := range mounts {
-			b.Partial, b.Lacks = true, append(b.Lacks, Lack{Kind: NoMount, Path: archive.Text(name)})
+			b.Partial = true
+			b.Lacks = append(b.Lacks, Lack{Kind: NoMount, Path: archive.Text(name)})
 		}
 		if word[0] == 'i' {
-			b.Kind, b.Parent = Incremental, c.Backups[base].ID
+			b.Kind = Incremental
+			b.Parent = c.Backups[base].ID
 		}
 		if strings.Contains(word, "!") {
 			b.Problem = "damaged"

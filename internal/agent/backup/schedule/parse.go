@@ -17,14 +17,16 @@ func Parse(words []string) (When, error) {
 	case len(words) == 1 && (words[0] == "never" || words[0] == "off"):
 		return When{}, nil
 	case len(words) == 1 && words[0] == "hourly":
-		w.every, ok = time.Hour, true
+		w.every = time.Hour
+		ok = true
 	case len(words) > 1 && words[0] == "every":
 		var err error
 		w.every, err = units.ParseDuration(strings.Join(words[1:], ""))
 		ok = err == nil && w.every >= time.Second
 	case len(words) > 0:
 		at, err := time.Parse("15:04", words[len(words)-1])
-		w.hour, w.minute = at.Hour(), at.Minute()
+		w.hour = at.Hour()
+		w.minute = at.Minute()
 		w.days, ok = parseDays(words[:len(words)-1])
 		ok = ok && err == nil
 	}

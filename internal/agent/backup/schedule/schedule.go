@@ -29,7 +29,8 @@ func (w When) Next(after time.Time) time.Time {
 	year, month, today := after.Date()
 	for day := today; day <= today+len(w.days); day++ {
 		weekday := time.Date(year, month, day, 0, 0, 0, 0, time.UTC).Weekday()
-		if at := time.Date(year, month, day, w.hour, w.minute, 0, 0, after.Location()); w.days[weekday] && at.After(after) {
+		at := time.Date(year, month, day, w.hour, w.minute, 0, 0, after.Location())
+		if w.days[weekday] && at.After(after) {
 			return at
 		}
 	}
@@ -47,6 +48,7 @@ func (w When) Due(last, now time.Time) bool {
 	if w == (When{}) {
 		return false
 	}
-	last, now = last.Round(0).In(now.Location()), now.Round(0)
+	last = last.Round(0).In(now.Location())
+	now = now.Round(0)
 	return last.IsZero() || last.After(now.Add(skew)) || !w.Next(last).After(now)
 }

@@ -76,7 +76,8 @@ func TestDue(t *testing.T) {
 
 func TestRefused(t *testing.T) {
 	for _, text := range []string{"", "sunday", "sunday 25:00", "s 03:00", "mon- 03:00", "every", "every 0", "every day", "0 3 * * *"} {
-		if _, err := Parse(strings.Fields(text)); err == nil || !strings.Contains(err.Error(), "expected a schedule") {
+		_, err := Parse(strings.Fields(text))
+		if err == nil || !strings.Contains(err.Error(), "expected a schedule") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

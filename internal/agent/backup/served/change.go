@@ -95,7 +95,8 @@ func (f *Folder) rename(from, to string) error {
 	if err != nil {
 		return err
 	}
-	if now := time.Now(); f.appendOnly() {
+	now := time.Now()
+	if f.appendOnly() {
 		if !isPartial(from) || !info.Mode().IsRegular() {
 			return errDenied
 		}

@@ -148,7 +148,8 @@ func TestAppendOnlyKeepsFinishedFiles(t *testing.T) {
 
 func TestRewindUndoesWhatAServerWrote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		folder, start := t.TempDir(), time.Now()
+		folder := t.TempDir()
+		start := time.Now()
 		c := connect(t, folder)
 		must.NoError(t, errors.Join(os.Chown(folder, 7, 8), c.folder.SetDays(1), c.write("early.partial", "forged"), c.write("old.partial", "")))
 		must.NoError(t, os.Chtimes(folder+"/old.partial", start, start))
@@ -181,7 +182,8 @@ func TestRewindUndoesWhatAServerWrote(t *testing.T) {
 
 func TestMoreDaysBringNoHistoryBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, start := connect(t, t.TempDir()).folder, time.Now()
+		f := connect(t, t.TempDir()).folder
+		start := time.Now()
 		must.NoError(t, f.SetDays(1))
 		time.Sleep(72 * time.Hour)
 		must.NoError(t, f.SetDays(30))

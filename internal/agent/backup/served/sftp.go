@@ -66,7 +66,8 @@ func (s session) Fileread(r *sftp.Request) (io.ReaderAt, error) {
 func (s session) Filelist(r *sftp.Request) (sftp.ListerAt, error) {
 	name, err := s.name(r.Filepath)
 	if _, is := s.pruneRequest(r.Filepath); is { // a client asks for the size, but reads to the end
-		name, err = PolicyName, nil
+		name = PolicyName
+		err = nil
 	}
 	if err != nil {
 		return nil, err

@@ -83,7 +83,8 @@ func TestLinksThatLeave(t *testing.T) {
 	s := newSite(t, false)
 	s.sh(www, "mkdir ../shared a; ln -s ../shared uploads; ln -s a inside; ln -s /nowhere dangling; ln -s ../shared x.log; ln -s loop loop")
 	out := s.script("full")
-	if s.says(out, "/uploads -> "+s.path("site/shared")); strings.Count(out, "->") != 1 {
+	s.says(out, "/uploads -> "+s.path("site/shared"))
+	if strings.Count(out, "->") != 1 {
 		t.Errorf("want one link:\n%s", out)
 	}
 	if out := s.script("incremental"); strings.Contains(out, "->") {

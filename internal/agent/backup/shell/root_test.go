@@ -39,7 +39,8 @@ var sharedRoot = sync.OnceValues(func() (string, error) {
 		programs = []string{"mysql", "chown", "dd", "split", "truncate", "sh"}
 	}
 	cmd := exec.Command("bash", append([]string{"-ec", makeRoot, "-"}, programs...)...)
-	cmd.Dir, cmd.Stderr = os.TempDir(), os.Stderr
+	cmd.Dir = os.TempDir()
+	cmd.Stderr = os.Stderr
 	return filepath.Join(cmd.Dir, "root"), cmd.Run()
 })
 
@@ -97,7 +98,8 @@ func newSite(t *testing.T, withDatabase bool) *site {
 	if withDatabase {
 		key, err := age.GenerateX25519Identity()
 		s.must(err)
-		s.config.Identity, s.config.Recipients = s.path("site/key"), []string{key.Recipient().String()}
+		s.config.Identity = s.path("site/key")
+		s.config.Recipients = []string{key.Recipient().String()}
 		s.must(os.WriteFile(s.config.Identity, []byte(key.String()), 0o600))
 		if !onMySQL {
 			s.sh("site", installDatabase, serverOptions()...)

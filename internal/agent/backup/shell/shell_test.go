@@ -74,7 +74,8 @@ func TestSlowRenamedAndDamaged(t *testing.T) {
 	s.restores()
 
 	s.sh("site/my backups", "printf X | dd conv=notrunc of=$(echo *-full/files.tar.zst)")
-	if out, err := s.try("restore", s.path("site/new")); err == nil || !strings.Contains(out, "files.tar.zst: FAILED") {
+	out, err := s.try("restore", s.path("site/new"))
+	if err == nil || !strings.Contains(out, "files.tar.zst: FAILED") {
 		t.Errorf("restoring from a damaged base: %v\n%s", err, out)
 	}
 	if _, err := os.Stat(s.path("site/new")); err == nil {

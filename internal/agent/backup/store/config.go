@@ -90,7 +90,8 @@ func Keyword[T any](at func(*T) *Config) keyword.Row[T] {
 		if err == nil {
 			*at(t), err = Parse(text)
 		}
-		if _, folder, _ := strings.Cut(strings.TrimPrefix(text, "ssh://"), "/"); err == nil && at(t).Scheme == "ssh" && looksRelative(folder) {
+		_, folder, _ := strings.Cut(strings.TrimPrefix(text, "ssh://"), "/")
+		if err == nil && at(t).Scheme == "ssh" && looksRelative(folder) {
 			l.Warn("%q means %s, not a folder in the user's home: write the whole path", text, at(t).Path)
 		}
 		return at(t), err

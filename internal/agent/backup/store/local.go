@@ -44,7 +44,8 @@ func writeNew(name string, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if _, err = io.Copy(f, r); err == nil {
+	_, err = io.Copy(f, r)
+	if err == nil {
 		err = f.Sync()
 	}
 	return cmp.Or(err, f.Close())

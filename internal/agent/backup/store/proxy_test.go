@@ -51,14 +51,16 @@ func newProxy(t *testing.T, to string) *proxy {
 func (p *proxy) after(bytes int64, strike func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.at, p.strike = p.passed.Load()+bytes, strike
+	p.at = p.passed.Load() + bytes
+	p.strike = strike
 }
 
 func (p *proxy) due(n int) (strike func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.passed.Add(int64(n)) > p.at && n > 4096 { // in the direction of the transfer
-		strike, p.strike = p.strike, nil
+		strike = p.strike
+		p.strike = nil
 	}
 	return strike
 }

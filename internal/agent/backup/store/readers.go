@@ -16,7 +16,8 @@ type source struct {
 }
 
 func (s *source) Read(p []byte) (n int, err error) {
-	if err = s.ctx.Err(); err == nil {
+	err = s.ctx.Err()
+	if err == nil {
 		n, err = s.r.Read(p)
 	}
 	if err == nil || err == io.EOF {

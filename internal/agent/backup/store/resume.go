@@ -44,7 +44,8 @@ func (r *resumer) connect() error {
 		body.Close()
 		return errReplaced
 	}
-	r.body, r.version = body, version
+	r.body = body
+	r.version = version
 	return nil
 }
 
@@ -60,7 +61,8 @@ func (r *resumer) Read(p []byte) (n int, _ error) {
 		}
 		n, err = r.body.Read(p)
 		r.offset += int64(n)
-		if ended = err == io.EOF; ended || err == nil {
+		ended = err == io.EOF
+		if ended || err == nil {
 			return nil
 		}
 		r.hangUp()

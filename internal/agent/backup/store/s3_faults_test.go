@@ -78,7 +78,8 @@ func TestS3Busy(t *testing.T) {
 	setBusy(4)
 	must.NoError(t, waits.Put(t.Context(), "file", noise(1)))
 	setBusy(1000)
-	if err := givesUp.Put(t.Context(), "file", noise(1)); err == nil || !strings.Contains(err.Error(), "gave up") {
+	err := givesUp.Put(t.Context(), "file", noise(1))
+	if err == nil || !strings.Contains(err.Error(), "gave up") {
 		t.Errorf("a service that stays busy: %v", err)
 	}
 }
@@ -93,7 +94,10 @@ func TestBucketLookup(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			c, p := (&mockS3{lookup: row.service}).start(t)
-			c.Endpoint, c.Region, c.Host, c.BucketLookup = "http://s3.example.com:9000", "", row.bucket, row.keyword
+			c.Endpoint = "http://s3.example.com:9000"
+			c.Region = ""
+			c.Host = row.bucket
+			c.BucketLookup = row.keyword
 			resolveAllTo(t, p.address)
 			if row.refusal != "" {
 				refused(t, c, row.refusal)

@@ -64,7 +64,8 @@ func (m *mockS3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	host, _, _ := net.SplitHostPort(r.Host)
 	bucket, key, _ := strings.Cut(r.URL.Path[1:], "/")
 	if m.lookup == lookupHost {
-		bucket, key = strings.TrimSuffix(host, ".s3.example.com"), r.URL.Path[1:]
+		bucket = strings.TrimSuffix(host, ".s3.example.com")
+		key = r.URL.Path[1:]
 	}
 	switch {
 	case m.lookup == lookupHost && bucket == host:
@@ -96,7 +97,8 @@ func (m *mockS3) handle(w http.ResponseWriter, r *http.Request, key string, body
 	case query.Has("location"):
 		fmt.Fprint(w, "<LocationConstraint>test</LocationConstraint>")
 	case query.Has("uploads"):
-		m.upload, m.parts = &mockObject{mark: r.Header.Get(uploadMark)}, map[int][]byte{}
+		m.upload = &mockObject{mark: r.Header.Get(uploadMark)}
+		m.parts = map[int][]byte{}
 		fmt.Fprint(w, "<InitiateMultipartUploadResult><UploadId>1</UploadId></InitiateMultipartUploadResult>")
 	case query.Has("uploadId"):
 		m.handleUpload(w, r, key, body)
@@ -114,7 +116,8 @@ func (m *mockS3) handle(w http.ResponseWriter, r *http.Request, key string, body
 		}
 		fmt.Fprint(w, "</ListBucketResult>")
 	default:
-		if object, send = m.objects[key]; !send {
+		object, send = m.objects[key]
+		if !send {
 			s3Refuse(w, http.StatusNotFound, "NoSuchKey")
 		}
 	}
@@ -135,7 +138,8 @@ func (m *mockS3) handleUpload(w http.ResponseWriter, r *http.Request, key string
 		for _, number := range slices.Sorted(maps.Keys(m.parts)) {
 			m.upload.data = append(m.upload.data, m.parts[number]...)
 		}
-		m.objects[key], m.upload = *m.upload, nil
+		m.objects[key] = *m.upload
+		m.upload = nil
 		if m.loseAnswer {
 			panic(http.ErrAbortHandler)
 		}
@@ -156,6 +160,7 @@ func readPayload(r *http.Request) (payload []byte, _ error) {
 		if err != nil || size == 0 {
 			return payload, err
 		}
-		payload, body = append(payload, rest[:size]...), rest[size+2:]
+		payload = append(payload, rest[:size]...)
+		body = rest[size+2:]
 	}
 }

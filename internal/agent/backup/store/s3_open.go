@@ -42,7 +42,8 @@ func openS3(ctx context.Context, c Config, t timeouts) (Store, error) {
 	b := &bucket{config: c, transport: transport, retrier: retrier{timeouts: t}}
 	// Wrong keys or a wrong bucket show here, not after the first gigabytes.
 	err = b.connect(ctx, endpoint, keys, c.BucketLookup)
-	if refusal := s3Error(err); refusal.StatusCode != 0 && (c.BucketLookup == "" || c.BucketLookup == lookupAuto) && !isAddress(endpoint) {
+	refusal := s3Error(err)
+	if refusal.StatusCode != 0 && (c.BucketLookup == "" || c.BucketLookup == lookupAuto) && !isAddress(endpoint) {
 		if b.connect(ctx, endpoint, keys, lookupHost) == nil && b.isInHost(ctx) {
 			return b, nil
 		}

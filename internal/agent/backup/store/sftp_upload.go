@@ -83,7 +83,8 @@ func (u *upload) send(chunk []byte) error {
 			// A stalled server that wakes up later writes the same bytes to the same places.
 			n, err := u.file.WriteAt(chunk[done:], u.size)
 			_, _ = u.hash.Write(chunk[done : done+n]) // never fails
-			done, u.size = done+n, u.size+int64(n)
+			done = done + n
+			u.size = u.size + int64(n)
 			if n > 0 && err != nil && !isAnswer(err) { // progress: the next attempt gets the full time again
 				c.hangUp()
 				return nil
@@ -106,8 +107,10 @@ func (u *upload) attach(c *connection) error {
 	if err != nil {
 		return err
 	}
-	u.connection, u.file = c, f
-	u.doubtful, u.doubtfulSum = u.size, u.hash.Sum64()
+	u.connection = c
+	u.file = f
+	u.doubtful = u.size
+	u.doubtfulSum = u.hash.Sum64()
 	if u.size == 0 {
 		return optional(f.Chmod(0o600))
 	}

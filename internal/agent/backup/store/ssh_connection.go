@@ -33,7 +33,8 @@ type connection struct {
 func dial(ctx context.Context, config Config, t timeouts) (*connection, error) {
 	var complaint bytes.Buffer
 	cmd := exec.Command("ssh", config.sshArguments()...) // it ends with its input, also when this process is killed
-	cmd.Stderr, cmd.WaitDelay = &complaint, time.Second
+	cmd.Stderr = &complaint
+	cmd.WaitDelay = time.Second
 	to, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
@@ -48,7 +49,8 @@ func dial(ctx context.Context, config Config, t timeouts) (*connection, error) {
 	c := &connection{timeouts: t}
 	c.hangUp = sync.OnceFunc(func() {
 		c.ended.Store(true)
-		_, _ = cmd.Process.Kill(), cmd.Wait()
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
 	})
 	ctx, cancel := context.WithTimeoutCause(ctx, loginTimeout, errStalled(loginTimeout))
 	defer cancel()
@@ -109,7 +111,8 @@ func (c *connection) watch(done <-chan struct{}) {
 			limit = c.flush
 		}
 		if now := c.received.Load(); now != received {
-			received, since = now, time.Now()
+			received = now
+			since = time.Now()
 		} else if time.Since(since) > limit {
 			c.stalled.Store(true)
 			c.hangUp()

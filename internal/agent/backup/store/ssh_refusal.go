@@ -67,7 +67,8 @@ func (c Config) hostKeyError(stderr, last string) error {
 
 // loginError blames the server's authorized_keys only if our key is in order.
 func (c Config) loginError(stderr, last string) error {
-	key, unusable := c.Key, unusableKey.FindStringSubmatch(stderr)
+	key := c.Key
+	unusable := unusableKey.FindStringSubmatch(stderr)
 	if key == "" && unusable != nil {
 		key = unusable[1]
 	}

@@ -34,7 +34,8 @@ func TestRefusal(t *testing.T) {
 		"a locked program":   {Config{}, "bash: line 1: /usr/lib/openssh/sftp-server: Permission denied\n", "sftp-server", true},
 		"a closed port":      {Config{}, "ssh: connect to host 192.0.2.1 port 22: Connection refused\r\n", "Connection refused", true},
 	} {
-		if err := c.config.refusal(c.stderr, io.EOF); !strings.Contains(err.Error(), c.want) || isTemporary(err) != c.temporary {
+		err := c.config.refusal(c.stderr, io.EOF)
+		if !strings.Contains(err.Error(), c.want) || isTemporary(err) != c.temporary {
 			t.Errorf("%s: got %v (temporary: %t), want %s", name, err, isTemporary(err), c.want)
 		}
 	}
@@ -73,7 +74,8 @@ func TestRemoteCommandIsIgnored(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "config")
 	must.NoError(t, os.WriteFile(file, []byte("RemoteCommand tmux attach\n"), 0o600))
 	args := append([]string{"-G", "-F", file}, Config{Host: "192.0.2.1"}.sshArguments()...) // -G only prints the settings
-	if out, err := exec.Command("ssh", args...).CombinedOutput(); err != nil || strings.Contains(string(out), "tmux") {
+	out, err := exec.Command("ssh", args...).CombinedOutput()
+	if err != nil || strings.Contains(string(out), "tmux") {
 		t.Errorf("%v: %s", err, out)
 	}
 }

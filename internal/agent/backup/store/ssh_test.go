@@ -44,7 +44,8 @@ func TestSSH(t *testing.T) {
 	stranger, err := sshd.NewLogin(t.Context(), t.TempDir())
 	must.NoError(t, err)
 	wrongKey, unknownHost := c, c
-	wrongKey.Key, unknownHost.KnownHosts = stranger.Key, stranger.KnownHosts
+	wrongKey.Key = stranger.Key
+	unknownHost.KnownHosts = stranger.KnownHosts
 	refused(t, wrongKey, "authorized_keys")
 	refused(t, unknownHost, "known_hosts")
 }
@@ -78,7 +79,8 @@ func TestSSHServerLosesData(t *testing.T) {
 }
 
 func TestSSHGivesUp(t *testing.T) {
-	ctx, server := t.Context(), newSSHServer(t, "")
+	ctx := t.Context()
+	server := newSSHServer(t, "")
 	s := openedWith(t, server.config, timeouts{stall: time.Minute, flush: time.Minute, retry: 300 * time.Millisecond})
 	must.NoError(t, s.Put(ctx, "file", noise(3*window)))
 	r, err := s.Get(ctx, "file")

@@ -54,7 +54,8 @@ func checkName(name string) error {
 
 // checkFolder is checkName for List. It also accepts "" and a trailing slash, which it removes.
 func checkFolder(folder string) (string, error) {
-	if folder = strings.TrimSuffix(folder, "/"); folder == "" {
+	folder = strings.TrimSuffix(folder, "/")
+	if folder == "" {
 		return "", nil
 	}
 	return folder, checkName(folder)

@@ -46,7 +46,8 @@ func has(t *testing.T, s Store, name string, want io.Reader) {
 	got, wanted := sha256.New(), sha256.New()
 	n, err := io.Copy(got, r)
 	must.NoError(t, err)
-	if size, _ := io.Copy(wanted, want); !bytes.Equal(got.Sum(nil), wanted.Sum(nil)) {
+	size, _ := io.Copy(wanted, want)
+	if !bytes.Equal(got.Sum(nil), wanted.Sum(nil)) {
 		t.Errorf("%s has %d bytes that are not the %d that were put", name, n, size)
 	}
 }
@@ -119,7 +120,8 @@ func TestFolder(t *testing.T) { keepsFolder(t, Config{}) }
 
 func refused(t *testing.T, c Config, want string) {
 	t.Helper()
-	if _, err := Open(t.Context(), c); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
+	_, err := Open(t.Context(), c)
+	if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 		t.Errorf("got %v, want one line with %q", err, want)
 	}
 }

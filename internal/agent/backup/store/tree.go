@@ -98,7 +98,8 @@ func (t *tree) Get(ctx context.Context, name string) (r io.ReadCloser, err error
 // openCurrent opens a file, or its old version while that is being replaced.
 func openCurrent(d disk, file string) (r io.ReadCloser, err error) {
 	for _, name := range []string{file, file + replaced, file, file + replaced, file} { // a writer may overtake us
-		if r, err = d.open(name); !errors.Is(err, fs.ErrNotExist) {
+		r, err = d.open(name)
+		if !errors.Is(err, fs.ErrNotExist) {
 			break
 		}
 	}

@@ -126,7 +126,8 @@ func (s *Stage) planMountPoint() error {
 	olds, err1 := os.ReadDir(target)
 	news, err2 := os.ReadDir(s.Old())
 	for _, e := range olds {
-		live, kept := filepath.Join(target, e.Name()), filepath.Join(s.Old(), e.Name())
+		live := filepath.Join(target, e.Name())
+		kept := filepath.Join(s.Old(), e.Name())
 		if !exists(kept) && !strings.HasPrefix(e.Name(), Prefix) && e.Name() != "lost+found" {
 			s.add(live, live, kept)
 		}
@@ -162,8 +163,11 @@ func (m move) do() error {
 	var err error
 	if exists(to) {
 		err = unix.Renameat2(unix.AT_FDCWD, from, unix.AT_FDCWD, to, unix.RENAME_EXCHANGE)
-	} else if err = os.MkdirAll(filepath.Dir(to), 0o755); err == nil {
-		err = unix.Rename(from, to)
+	} else {
+		err = os.MkdirAll(filepath.Dir(to), 0o755)
+		if err == nil {
+			err = unix.Rename(from, to)
+		}
 	}
 	if err != nil { // NFS, for one, can't exchange
 		return fmt.Errorf("replace %q: %w; move it away and run the restore again", to, err)

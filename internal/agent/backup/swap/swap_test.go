@@ -26,8 +26,10 @@ func TestCrashAfterEachMove(t *testing.T) {
 	for _, mountPoint := range []bool{false, true} {
 		for done, moves := 0, 1; done <= moves; done++ {
 			folder := t.TempDir()
-			target, j := folder+"/www", &Journal{Path: folder + "/journal"}
-			if sh(t, target, ""); mountPoint {
+			target := folder + "/www"
+			j := &Journal{Path: folder + "/journal"}
+			sh(t, target, "")
+			if mountPoint {
 				must.NoError(t, unix.Mount("tmpfs", target, "tmpfs", 0, "size=1M"))
 				t.Cleanup(func() { must.NoError(t, unix.Unmount(target, 0)) })
 			}
@@ -36,7 +38,8 @@ func TestCrashAfterEachMove(t *testing.T) {
 			must.NoError(t, err)
 			sh(t, s.New()+"/www", "echo new | tee both come")
 			must.NoError(t, s.Plan(s.New()+"/www", []string{"a.log"}))
-			j.Committed, moves = true, len(s.Moves)
+			j.Committed = true
+			moves = len(s.Moves)
 			must.NoError(t, archive.SaveRecord(j.Path, j))
 			for _, m := range s.Moves[:done] {
 				must.NoError(t, m.do())

@@ -44,7 +44,8 @@ func Command(ctx context.Context, name string, arguments ...string) *Cmd {
 func (c *Cmd) Run() error {
 	runtime.LockOSThread() // Pdeathsig fires when the thread that started the child ends
 	defer runtime.UnlockOSThread()
-	err, name := c.Cmd.Run(), c.Args[0]
+	err := c.Cmd.Run()
+	name := c.Args[0]
 	switch {
 	case err == nil:
 		return nil
@@ -86,7 +87,8 @@ type tail []byte
 const tailSize = 256 << 10
 
 func (t *tail) Write(p []byte) (int, error) {
-	if *t = append(*t, p...); len(*t) > 2*tailSize {
+	*t = append(*t, p...)
+	if len(*t) > 2*tailSize {
 		*t = append((*t)[:0], (*t)[len(*t)-tailSize:]...)
 	}
 	return len(p), nil

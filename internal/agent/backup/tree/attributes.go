@@ -52,7 +52,8 @@ func (item Item) setAttributes(at string, buffer []byte) error {
 		return err
 	}
 	for name := range strings.SplitSeq(string(buffer[:n]), "\x00") {
-		if _, wanted := item.Xattrs[name]; !wanted && (slices.Contains(aclNames, name) || strings.HasPrefix(name, "user.") && noted(name)) {
+		_, wanted := item.Xattrs[name]
+		if !wanted && (slices.Contains(aclNames, name) || strings.HasPrefix(name, "user.") && noted(name)) {
 			if err := unix.Lremovexattr(at, name); err != nil {
 				return err
 			}

@@ -24,18 +24,21 @@ import (
 // as an archive.MismatchError.
 func (m Manifest) Compare(ctx context.Context, root, top string, count tool.Counter) error {
 	var found archive.MismatchError
-	seen, buffer := map[string]bool{}, make([]byte, 64<<10)
+	seen := map[string]bool{}
+	buffer := make([]byte, 64<<10)
 	err := filepath.WalkDir(filepath.Join(root, top), func(at string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		path, problem := at[len(root):], "is not in the backup"
+		path := at[len(root):]
+		problem := "is not in the backup"
 		if item, known := m[path]; known {
 			problem, err = item.compare(at, buffer, count)
 		} else if d.IsDir() {
 			problem = "" // tar makes the parents of a file whose folder it missed
 		}
-		if seen[path] = true; problem != "" {
+		seen[path] = true
+		if problem != "" {
 			found = append(found, fmt.Sprintf("%q %s", path, problem))
 		}
 		return errors.Join(err, ctx.Err())
@@ -60,7 +63,8 @@ func (item Item) compare(at string, buffer []byte, count tool.Counter) (problem 
 	if info.Mode() != item.Mode {
 		return fmt.Sprintf("has mode %v instead of %v", info.Mode(), item.Mode), nil
 	}
-	if stat := info.Sys().(*syscall.Stat_t); os.Geteuid() == 0 && (int(stat.Uid) != item.UID || int(stat.Gid) != item.GID) {
+	stat := info.Sys().(*syscall.Stat_t)
+	if os.Geteuid() == 0 && (int(stat.Uid) != item.UID || int(stat.Gid) != item.GID) {
 		return "has another owner", nil
 	}
 	for name, want := range item.Xattrs {

@@ -13,7 +13,8 @@ import (
 // attributes and holes. archive/tar refuses a header or a map of holes over 1 MiB, and a folder with 30,000 uploads has such a header.
 func takeRecords(in *bufio.Reader) (head []byte, taken map[string]string, err error) {
 	const size, checksum, kind = 124, 148, 156 // offsets in a ustar header
-	if head, err = in.Peek(block); err != nil || head[kind] != tar.TypeXHeader {
+	head, err = in.Peek(block)
+	if err != nil || head[kind] != tar.TypeXHeader {
 		return nil, nil, err
 	}
 	n, err := strconv.ParseUint(string(head[size:size+11]), 8, 33)
@@ -24,7 +25,8 @@ func takeRecords(in *bufio.Reader) (head []byte, taken map[string]string, err er
 	if _, err := io.ReadFull(in, all); err != nil {
 		return nil, nil, err
 	}
-	head, taken = all[:block], map[string]string{}
+	head = all[:block]
+	taken = map[string]string{}
 	for records := string(all[block : block+n]); records != ""; {
 		digits, _, _ := strings.Cut(records, " ")
 		length, err := strconv.Atoi(digits)

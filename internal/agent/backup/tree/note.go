@@ -29,7 +29,9 @@ var ErrRenamed = errors.New("a folder was renamed or replaced while tar ran: run
 // the previous backup (base). It hashes the very bytes that go into the archive, so a file that changes meanwhile does not
 // fail a later verify.
 func note(r io.Reader, base Manifest, folders []string) (Manifest, error) {
-	m, in, buffer := Manifest{}, bufio.NewReaderSize(r, 256<<10), make([]byte, 64<<10)
+	m := Manifest{}
+	in := bufio.NewReaderSize(r, 256<<10)
+	buffer := make([]byte, 64<<10)
 	for {
 		head, records, err := takeRecords(in)
 		if err != nil {
@@ -45,8 +47,10 @@ func note(r io.Reader, base Manifest, folders []string) (Manifest, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read tar's output: %w", err)
 		}
-		h.Name, h.PAXRecords = cmp.Or(records["GNU.sparse.name"], h.Name), records
-		if old, listed := m[filepath.Join("/", h.Name)]; listed && old.Mode.IsDir() != (h.Typeflag == tar.TypeDir) {
+		h.Name = cmp.Or(records["GNU.sparse.name"], h.Name)
+		h.PAXRecords = records
+		old, listed := m[filepath.Join("/", h.Name)]
+		if listed && old.Mode.IsDir() != (h.Typeflag == tar.TypeDir) {
 			return nil, ErrRenamed
 		}
 		sum := sha256.New()
@@ -83,7 +87,8 @@ func (m Manifest) add(h *tar.Header, sum []byte) (path string) {
 	case tar.TypeSymlink:
 		item.Link = archive.Text(h.Linkname)
 	case tar.TypeReg:
-		item.Size, item.SHA256 = h.Size, hex.EncodeToString(sum)
+		item.Size = h.Size
+		item.SHA256 = hex.EncodeToString(sum)
 	}
 	path = filepath.Join("/", h.Name)
 	item.Path = archive.Text(path)
@@ -120,7 +125,8 @@ func (m Manifest) inherit(base Manifest, folder, listing string) error {
 // and before it read them. Unpacking leaves that content in place, so the new manifest must have it too.
 func (m Manifest) settle(base Manifest, folders []string) {
 	for _, path := range slices.Sorted(maps.Keys(base)) {
-		if _, have := m[path]; !have && (m[filepath.Dir(path)].Changed == unseen || slices.Contains(folders, path)) {
+		_, have := m[path]
+		if !have && (m[filepath.Dir(path)].Changed == unseen || slices.Contains(folders, path)) {
 			old := base[path]
 			old.Changed = unseen
 			m[path] = old

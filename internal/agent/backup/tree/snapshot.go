@@ -48,7 +48,8 @@ func parseSnapshot(text string) (*snapshot, error) {
 // tar can't always replay its own renames. The other holds a change that tar would miss, because the clock was set back or the
 // file could not be read last time.
 func (s *snapshot) survey(folders []string, exclude Excludes, base Manifest) (bytes int64, file string) {
-	trusted, linked := map[string]string{}, map[[2]uint64][]string{}
+	trusted := map[string]string{}
+	linked := map[[2]uint64][]string{}
 	visit := func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return nil // tar reports it
@@ -61,7 +62,8 @@ func (s *snapshot) survey(folders []string, exclude Excludes, base Manifest) (by
 			return nil
 		}
 		stat := info.Sys().(*syscall.Stat_t)
-		if inode := [2]uint64{stat.Dev, stat.Ino}; !d.IsDir() && stat.Nlink > 1 {
+		inode := [2]uint64{stat.Dev, stat.Ino}
+		if !d.IsDir() && stat.Nlink > 1 {
 			linked[inode] = append(linked[inode], filepath.Dir(path))
 		}
 		switch old := base[path]; {

@@ -50,7 +50,8 @@ func readExtents(in *bufio.Reader) (extents []extent, err error) {
 	number := func() int64 {
 		line, readErr := in.ReadString('\n')
 		n, parseErr := strconv.ParseUint(strings.TrimSuffix(line, "\n"), 10, 63)
-		if used += len(line); parseErr != nil {
+		used += len(line)
+		if parseErr != nil {
 			err = errors.Join(errSparseMap, readErr)
 		}
 		return int64(n)

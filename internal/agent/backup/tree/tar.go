@@ -91,7 +91,8 @@ func (j Job) Pack(ctx context.Context, w io.Writer) (p Packed, err error) {
 		return finished(cmd)
 	}, func(r io.Reader) (err error) {
 		r = io.TeeReader(r, io.MultiWriter(w, j.Begin(bytes)))
-		if p.Manifest, err = note(r, j.Base.manifest, j.Folders); err == nil {
+		p.Manifest, err = note(r, j.Base.manifest, j.Folders)
+		if err == nil {
 			_, err = io.Copy(io.Discard, r)
 		}
 		return err
@@ -144,7 +145,8 @@ func Unpack(ctx context.Context, r io.Reader, root, top string) error {
 		arguments = append(arguments, "--no-wildcards", "--", top[1:])
 	}
 	cmd := tool.Command(ctx, "tar", arguments...)
-	cmd.Stdin, cmd.Dir = r, root
+	cmd.Stdin = r
+	cmd.Dir = root
 	err := cmd.Run()
 	if top != "/" && strings.Contains(cmd.Log(), ": Cannot hard link to ") {
 		return ErrLinkOutside

@@ -87,7 +87,8 @@ func TestOddFiles(t *testing.T) {
 
 func TestRandomChanges(t *testing.T) {
 	changes := []string{"mkdir -p $a/$b", "mkdir -p $a; echo $RANDOM > $a/f", "echo $RANDOM >> $a", "mv -T $a $b", "rm -r $a", "ln $a $b", "ln $a/f $b/g", "ln -s none $a", "chmod 700 $a"}
-	s, r := newSeries(t), rand.New(rand.NewPCG(1, 1))
+	s := newSeries(t)
+	r := rand.New(rand.NewPCG(1, 1))
 	path := func() string { return fmt.Sprintf("%d/%d", r.IntN(4), r.IntN(3))[:1+2*r.IntN(2)] }
 	for range 30 {
 		script := ""
@@ -101,7 +102,8 @@ func TestRandomChanges(t *testing.T) {
 func TestClockSetBack(t *testing.T) {
 	s := newSeries(t)
 	s.step("mkdir d; echo old > d/f")
-	s.base.snapshot.head, s.base.snapshot.started = "GNU tar-1.34-2\n4000000000\x000\x00", 4e18
+	s.base.snapshot.head = "GNU tar-1.34-2\n4000000000\x000\x00"
+	s.base.snapshot.started = 4e18
 	s.step("echo new > d/f; echo new > g")
 }
 
@@ -117,7 +119,8 @@ func TestChangesWhileTarReads(t *testing.T) {
 		s.sh("head -c 4M /dev/urandom > a; echo new | tee b c e > z/f")
 		var written int64
 		p := s.backUp(func(n int64) {
-			if written += n; written > 1<<20 && written-n <= 1<<20 {
+			written += n
+			if written > 1<<20 && written-n <= 1<<20 {
 				s.sh(script)
 			}
 		})

@@ -30,7 +30,8 @@ func differsFromParent(path string) bool {
 	if err != nil {
 		return false
 	}
-	own, parent := mountID(path), mountID(filepath.Dir(path))
+	own := mountID(path)
+	parent := mountID(filepath.Dir(path))
 	return path == "/" || own != "" && parent != "" && own != parent
 }
 

@@ -16,7 +16,9 @@ func (v *visit) apply(d *Delivery, o Offer) error {
 	if n == nil {
 		return err
 	}
-	heals, undoes, record := n.heal, n.reported && !n.ordered, o.Record
+	heals := n.heal
+	undoes := n.reported && !n.ordered
+	record := o.Record
 	if v.rules.Shared {
 		record = join(n.Record, o.Record)
 	}

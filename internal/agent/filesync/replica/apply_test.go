@@ -73,7 +73,8 @@ func TestSenderThatIsBehindGetsTheNewerFile(t *testing.T) {
 
 func TestNewServerTakesTheModeOfFolders(t *testing.T) {
 	for _, kind := range []string{merging, shared} {
-		a, b := newPeer(t, kind, "web1", "mkdir -m 750 d; touch -d 2001-01-01 . d"), newPeer(t, kind, "web2", "mkdir -m 777 d")
+		a := newPeer(t, kind, "web1", "mkdir -m 750 d; touch -d 2001-01-01 . d")
+		b := newPeer(t, kind, "web2", "mkdir -m 777 d")
 		want := a.snapshot()
 		b.sync(a)
 		a.sync(b)

@@ -67,11 +67,15 @@ func listBins(trash string) (all []*bin, err error) {
 const nameCost = 4 << 10
 
 func (b *bin) measure(trash string) {
-	b.bytes, b.files = 0, 0
+	b.bytes = 0
+	b.files = 0
 	folder := filepath.Join(trash, b.name)
 	_ = filepath.Walk(folder, func(path string, info fs.FileInfo, err error) error {
-		if b.bytes += nameCost; err == nil && !info.IsDir() {
-			b.bytes, b.files, b.sample = b.bytes+disk.Used(info), b.files+1, strings.TrimPrefix(path, folder+"/")
+		b.bytes += nameCost
+		if err == nil && !info.IsDir() {
+			b.bytes = b.bytes + disk.Used(info)
+			b.files = b.files + 1
+			b.sample = strings.TrimPrefix(path, folder+"/")
 		}
 		return nil // what we can't read, we can't count
 	})
@@ -97,7 +101,8 @@ func (r *Replica) readTrash(all bool) error {
 			known[b.name] = b
 		}
 	}
-	r.bins, r.trashed = map[Reason][]*bin{}, 0
+	r.bins = map[Reason][]*bin{}
+	r.trashed = 0
 	for _, b := range listed {
 		old := known[b.name]
 		if old != nil {
@@ -106,7 +111,8 @@ func (r *Replica) readTrash(all bool) error {
 		if all || old == nil {
 			b.measure(r.trashFolder())
 		}
-		r.bins[b.reason], r.trashed = append(r.bins[b.reason], b), r.trashed+b.bytes
+		r.bins[b.reason] = append(r.bins[b.reason], b)
+		r.trashed = r.trashed + b.bytes
 	}
 	return nil
 }
@@ -122,7 +128,8 @@ func (r *Replica) evict(enough func() bool) bool {
 		if r.warn(emptying, os.RemoveAll(filepath.Join(r.trashFolder(), b.name))) {
 			return false
 		}
-		r.bins[Overwritten], r.trashed = r.bins[Overwritten][1:], r.trashed-b.bytes
+		r.bins[Overwritten] = r.bins[Overwritten][1:]
+		r.trashed = r.trashed - b.bytes
 	}
 	return true
 }
@@ -139,6 +146,8 @@ func (v *visit) currentBin(name string, reason Reason) *bin {
 	_, now := v.clocks()
 	b := newBin(now, reason)
 	b.bytes = nameCost * int64(1+strings.Count(name, "/"))
-	v.bins[reason], v.filling, v.trashed = append(v.bins[reason], b), append(v.filling, b), v.trashed+b.bytes
+	v.bins[reason] = append(v.bins[reason], b)
+	v.filling = append(v.filling, b)
+	v.trashed = v.trashed + b.bytes
 	return b
 }

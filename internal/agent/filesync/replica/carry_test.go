@@ -53,7 +53,8 @@ func (p *peer) sync(to *peer, want ...Failure) string {
 	p.queue = nil
 	commit(p.t, d, want...)
 	wanted, err := to.Wanted(p.sender())
-	if must.NoError(p.t, err); len(wanted) > 0 {
+	must.NoError(p.t, err)
+	if len(wanted) > 0 {
 		commit(p.t, p.offer(to, wanted...))
 	}
 	must.NoError(p.t, to.Scan())
@@ -84,7 +85,8 @@ func (p *peer) send(to *peer, most int) int {
 func converge(t *testing.T, all ...*peer) map[string]string {
 	t.Helper()
 	for round, differ := 0, 1; differ > 0; round++ {
-		if differ = 0; round == 10 {
+		differ = 0
+		if round == 10 {
 			t.Fatal("the records keep changing")
 		}
 		for _, from := range all {

@@ -27,14 +27,16 @@ type loss struct {
 // files, and files that git has packed.
 func (v *visit) weigh() loss {
 	l := loss{moved: map[*node]*node{}}
-	copies, packed := map[disk.Text][]*node{}, map[string]bool{}
+	copies := map[disk.Text][]*node{}
+	packed := map[string]bool{}
 	for name, n := range v.born {
 		switch {
 		case !v.isYoung(n):
 			delete(v.born, name)
 		case counts(n.have) > 0:
 			copies[n.have.Data] = append(copies[n.have.Data], n)
-			if folder := path.Dir(name); path.Ext(name) == ".pack" && strings.HasSuffix("/"+folder, "/objects/pack") {
+			folder := path.Dir(name)
+			if path.Ext(name) == ".pack" && strings.HasSuffix("/"+folder, "/objects/pack") {
 				packed[path.Dir(path.Dir(folder))] = true
 			}
 		}
@@ -45,7 +47,8 @@ func (v *visit) weigh() loss {
 		case v.isYoung(n):
 			l.young++
 		case len(same) > 0:
-			l.moved[n], copies[n.Data] = same[0], same[1:]
+			l.moved[n] = same[0]
+			copies[n.Data] = same[1:]
 		case !v.renamed(n) && !isPacked(n.path, packed):
 			l.counted = append(l.counted, n)
 		}
@@ -126,7 +129,8 @@ func (s *state) recount(gone, returned int) {
 		s.Deleted = []int{0}
 	}
 	for i, n := range s.Deleted {
-		s.Deleted[i], returned = max(0, n-returned), max(0, returned-n)
+		s.Deleted[i] = max(0, n-returned)
+		returned = max(0, returned-n)
 	}
 	s.Deleted[0] += gone
 }

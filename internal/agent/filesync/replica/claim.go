@@ -78,7 +78,8 @@ func (r *Replica) setClaim(c Claim) error {
 	}
 	defer r.publish()
 	if err := r.store(func(s *state) {
-		s.Claim, s.Paused = c, s.Paused && (r.rules.Shared || c.Origin == r.self)
+		s.Claim = c
+		s.Paused = s.Paused && (r.rules.Shared || c.Origin == r.self)
 		s.Deposed = s.Deposed && c.Origin != r.self
 	}); err != nil {
 		return err
@@ -114,7 +115,8 @@ func (r *Replica) HandOver(to string, generation uint64) error {
 		if !v.isOrigin() {
 			return v.NotOrigin()
 		}
-		if v.scan(); len(v.drift) > 0 || !v.rules.Merge && (len(v.changed) > 0 || v.generation != generation) {
+		v.scan()
+		if len(v.drift) > 0 || !v.rules.Merge && (len(v.changed) > 0 || v.generation != generation) {
 			return ErrBusy
 		}
 		return v.setClaim(Claim{Epoch: v.claim().Epoch + 1, Origin: to})

@@ -36,7 +36,8 @@ func TestHandOver(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			a := newPeer(t, row.kind, "web1", "echo 1 > f")
-			compared, want := a.Generation(), origin.Claim
+			compared := a.Generation()
+			want := origin.Claim
 			a.run(row.seen)
 			a.shell(row.unseen)
 			if err := a.HandOver("web2", compared); !errors.Is(err, row.want) {

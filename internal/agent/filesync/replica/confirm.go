@@ -17,7 +17,8 @@ type Confirmed struct {
 // servers. But if a file system that used to be mounted for the tree is missing, Confirm only stops expecting that mount.
 // Its files then count as deleted, which may cause another pause.
 func (r *Replica) Confirm() (c Confirmed, err error) {
-	if c.Mounts, err = r.forgetMounts(); err != nil || len(c.Mounts) > 0 {
+	c.Mounts, err = r.forgetMounts()
+	if err != nil || len(c.Mounts) > 0 {
 		return c, err
 	}
 	err = r.visit(func(v *visit) error {
@@ -28,7 +29,10 @@ func (r *Replica) Confirm() (c Confirmed, err error) {
 			return nil
 		}
 		v.scan()
-		if err := v.store(func(s *state) { s.Paused, s.Deleted = false, nil }); err != nil {
+		if err := v.store(func(s *state) {
+			s.Paused = false
+			s.Deleted = nil
+		}); err != nil {
 			return err
 		}
 		for _, n := range v.drift {

@@ -17,7 +17,8 @@ func (v *visit) decideDrift() {
 	if !v.caughtUp {
 		return
 	}
-	extra, news := 0, nodes{}
+	extra := 0
+	news := nodes{}
 	for _, n := range v.drift {
 		if n.Kind == disk.Gone && !n.heal {
 			extra += counts(n.have)
@@ -27,7 +28,8 @@ func (v *visit) decideDrift() {
 		}
 	}
 	if len(news) > 0 {
-		first, more := examples(news)[0], ""
+		first := examples(news)[0]
+		more := ""
 		if len(news) > 1 {
 			more = fmt.Sprintf(" and %d more", len(news)-1)
 		}
@@ -61,7 +63,8 @@ func (r *Replica) Heal() (names int, err error) {
 	err = r.visit(func(v *visit) error {
 		v.scan()
 		for _, n := range v.drift {
-			n.heal, n.ordered = true, true
+			n.heal = true
+			n.ordered = true
 		}
 		names, v.pausedAt = len(v.drift), time.Time{} // a pause must last until all are back
 		return nil

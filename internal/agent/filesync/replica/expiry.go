@@ -25,7 +25,9 @@ type Expiry struct {
 func (e Expiry) Missed(other Expiry) bool { return e.Prepared < other.Dropped }
 
 func (e Expiry) add(other Expiry) Expiry {
-	e.Dropped, e.Seen, e.Version = max(e.Dropped, other.Dropped), e.Seen.union(other.Seen), max(e.Version, other.Version)
+	e.Dropped = max(e.Dropped, other.Dropped)
+	e.Seen = e.Seen.union(other.Seen)
+	e.Version = max(e.Version, other.Version)
 	return e
 }
 
@@ -100,7 +102,8 @@ func (r *Replica) CatchUp(peer Expiry, theirs map[string]Offer) error {
 		if missed || e.Partial && !peer.Partial && !peer.Missed(e) {
 			e.Partial = v.lacksOld(peer, theirs)
 		}
-		if e = e.add(peer); e == v.state.Expiry {
+		e = e.add(peer)
+		if e == v.state.Expiry {
 			return nil
 		}
 		return v.store(func(s *state) { s.Expiry = e })
@@ -110,7 +113,8 @@ func (r *Replica) CatchUp(peer Expiry, theirs map[string]Offer) error {
 // lacksOld reports whether the peer has a file that another server would take for deleted, because this one lacks it.
 func (v *visit) lacksOld(peer Expiry, theirs map[string]Offer) bool {
 	for name, t := range theirs {
-		if t.Found = true; t.Kind != disk.Gone && v.all[name] == nil && peer.outdates(t.Record, Record{}) {
+		t.Found = true
+		if t.Kind != disk.Gone && v.all[name] == nil && peer.outdates(t.Record, Record{}) {
 			return true
 		}
 	}
@@ -125,7 +129,8 @@ func (v *visit) removeOutdated(peer Expiry, theirs map[string]Offer) error {
 		}
 		n, err := v.look(name, watch.Touched)
 		if err == nil && n.Write == before.Write {
-			if err = v.remove(n, Rescued); err == nil {
+			err = v.remove(n, Rescued)
+			if err == nil {
 				v.adopt(n, Record{})
 			}
 		}

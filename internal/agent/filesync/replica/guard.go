@@ -38,7 +38,8 @@ type guard struct {
 }
 
 func (g *guard) unsettle() {
-	if g.last = time.Now(); g.first.IsZero() {
+	g.last = time.Now()
+	if g.first.IsZero() {
 		g.first = g.last
 	}
 }
@@ -61,7 +62,8 @@ func (v *visit) decide() {
 		return
 	}
 	was := v.paused
-	v.first, v.paused = time.Time{}, ""
+	v.first = time.Time{}
+	v.paused = ""
 	if !v.deletes() {
 		v.decideDrift()
 	} else if err := v.decideDeletions(); v.warn("pass on deletions", err) {
@@ -72,14 +74,16 @@ func (v *visit) decide() {
 	} else if was != "" && v.paused == "" {
 		v.emit("RESUMED", slog.LevelInfo, "deletions are no longer paused")
 	}
-	v.decided, v.examples = len(v.drift), examples(v.drift)
+	v.decided = len(v.drift)
+	v.examples = examples(v.drift)
 }
 
 // decideDeletions accepts the local deletions so that they go to the peers. If they exceed max_delete or empty the
 // tree, it pauses them for an operator.
 func (v *visit) decideDeletions() error {
 	l := v.weigh()
-	gone, earlier := len(l.counted), v.state.deleted(v.returned)
+	gone := len(l.counted)
+	earlier := v.state.deleted(v.returned)
 	// An empty tree may be a wrong disk. A shared tree has its own check for that, and its users may delete their last file.
 	emptied := v.present == 0 && (gone+l.young > v.rules.FreeDeletes || gone > 0 && !v.rules.Shared)
 	if emptied {
@@ -97,10 +101,12 @@ func (v *visit) decideDeletions() error {
 	}
 	v.paused = fmt.Sprintf("%d of %d files were deleted on %s. The other servers still have %d of them. "+
 		"To delete them there: drover files confirm %s. To get them back: drover files heal %[5]s", gone+earlier, total, v.self, gone, v.rules.Name)
-	if v.mostHeld = max(v.mostHeld, gone); v.state.Paused {
+	v.mostHeld = max(v.mostHeld, gone)
+	if v.state.Paused {
 		return nil
 	}
-	v.pausedAt, v.mostHeld = v.now(), gone
+	v.pausedAt = v.now()
+	v.mostHeld = gone
 	return v.store(func(s *state) { s.Paused = true })
 }
 

@@ -54,7 +54,8 @@ func TestGuardTellsUpdatersFromDisasters(t *testing.T) {
 }
 
 func TestLockFileGoesDuringAPause(t *testing.T) {
-	from, to := server(t, "web1", "mkdir old; touch index old/{1..9}"), server(t, "web2", "")
+	from := server(t, "web1", "mkdir old; touch index old/{1..9}")
+	to := server(t, "web2", "")
 	run(t, from, "echo 1 > .maintenance; echo 2 > old/new")
 	commit(t, fetch(t, from, to))
 	run(t, from, "rm -r old .maintenance")

@@ -80,7 +80,8 @@ func (r Record) deletes(o Record) bool {
 // beats reports whether r wins over o, another record of the same path, in a tree where every server may edit and delete. Of
 // two different records, exactly one wins.
 func (r Record) beats(o Record) bool {
-	ours, theirs := r.Seen.covers(o.Write), o.Seen.covers(r.Write)
+	ours := r.Seen.covers(o.Write)
+	theirs := o.Seen.covers(r.Write)
 	switch {
 	case r.Write == o.Write:
 		r.Version = o.Version // only a folder's time can differ
@@ -122,6 +123,7 @@ func join(ours, theirs Record) Record {
 	if ours.Write == theirs.Write {
 		winner.Born = min(ours.Born, theirs.Born)
 	}
-	winner.Version, winner.Seen = max(ours.Version, theirs.Version), ours.Seen.union(theirs.Seen)
+	winner.Version = max(ours.Version, theirs.Version)
+	winner.Seen = ours.Seen.union(theirs.Seen)
 	return winner
 }

@@ -12,8 +12,12 @@ func TestBeats(t *testing.T) {
 		writer := string(seen[:1])
 		return Record{Entry: disk.Entry{Kind: kind}, Version: version, Write: Write{writer, seen.numbers()[writer]}, Seen: seen}
 	}
-	found, chmod, later := record(disk.File, 5, "b:1"), record(disk.File, 9, "b:1 a:1"), record(disk.Folder, 1, "a:1")
-	found.Found, chmod.Edit, later.Mtime = true, Write{"a", 1}, 1
+	found := record(disk.File, 5, "b:1")
+	chmod := record(disk.File, 9, "b:1 a:1")
+	later := record(disk.Folder, 1, "a:1")
+	found.Found = true
+	chmod.Edit = Write{"a", 1}
+	later.Mtime = 1
 	for _, row := range []struct {
 		name          string
 		winner, loser Record
@@ -36,7 +40,8 @@ func TestBeats(t *testing.T) {
 
 func TestJoin(t *testing.T) {
 	a, b := Write{"a", 1}, Write{"b", 1}
-	winner, loser := Record{Version: 2, Born: 7, Write: a, Seen: "a:1"}, Record{Version: 1, Write: b, Seen: "b:1"}
+	winner := Record{Version: 2, Born: 7, Write: a, Seen: "a:1"}
+	loser := Record{Version: 1, Write: b, Seen: "b:1"}
 	touched := Record{Entry: disk.Entry{Mtime: 1}, Version: 2, Write: a, Seen: "a:1"}
 	for _, row := range []struct {
 		name               string
@@ -55,7 +60,8 @@ func TestReplaces(t *testing.T) {
 	for seen, want := range map[[2]Vector]bool{
 		{"a:1 b:1", "b:1"}: true, {"a:1", "a:1 b:1"}: false, {"a:1", "b:1"}: false, {"a:1 b:1", "a:1 b:1"}: false,
 	} {
-		a, b := Record{Write: Write{"a", 1}, Seen: seen[0]}, Record{Write: Write{"b", 1}, Seen: seen[1]}
+		a := Record{Write: Write{"a", 1}, Seen: seen[0]}
+		b := Record{Write: Write{"b", 1}, Seen: seen[1]}
 		equal(t, string(seen[0]+" and "+seen[1]), want, a.replaces(b))
 	}
 }

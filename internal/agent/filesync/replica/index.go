@@ -65,7 +65,8 @@ func (x *index) setRecord(n *node, r Record) {
 		n.counted, r.Born = false, 0 // it is as old as the file that it replaces
 		x.returned++
 	}
-	if delete(x.born, n.path); r.Born != 0 {
+	delete(x.born, n.path)
+	if r.Born != 0 {
 		x.born[n.path] = n
 	}
 	n.Record = r
@@ -83,19 +84,23 @@ func (x *index) setDisk(n *node, e disk.Entry, stamp disk.Stamp) {
 		return
 	}
 	x.leave(n)
-	n.have, n.stamp = e, stamp
+	n.have = e
+	n.stamp = stamp
 	x.enter(n)
 	x.update(n)
 }
 
 func (x *index) update(n *node) {
-	x.all[n.path], x.unsaved[n.path] = n, n
+	x.all[n.path] = n
+	x.unsaved[n.path] = n
 	if n.drifts() {
 		x.drift[n.path] = n
 		return
 	}
 	delete(x.drift, n.path)
-	n.heal, n.reported, n.ordered = false, false, false
+	n.heal = false
+	n.reported = false
+	n.ordered = false
 	if n.Record == (Record{}) {
 		delete(x.all, n.path)
 	}
@@ -124,7 +129,8 @@ func (x *index) enter(n *node) {
 
 func (x *index) leave(n *node) {
 	folder := path.Dir(n.path)
-	if delete(x.children[folder], n.path); len(x.children[folder]) == 0 {
+	delete(x.children[folder], n.path)
+	if len(x.children[folder]) == 0 {
 		delete(x.children, folder)
 	}
 	if counts(n.have) == 0 {
@@ -132,11 +138,13 @@ func (x *index) leave(n *node) {
 	}
 	x.present--
 	inode := n.stamp.Inode
-	if x.inodes[inode] = slices.DeleteFunc(x.inodes[inode], func(o *node) bool { return o == n }); len(x.inodes[inode]) == 0 {
+	x.inodes[inode] = slices.DeleteFunc(x.inodes[inode], func(o *node) bool { return o == n })
+	if len(x.inodes[inode]) == 0 {
 		delete(x.inodes, inode)
 	}
 	hash := n.have.Data
-	if x.contents[hash] = slices.DeleteFunc(x.contents[hash], func(o *node) bool { return o == n }); len(x.contents[hash]) == 0 {
+	x.contents[hash] = slices.DeleteFunc(x.contents[hash], func(o *node) bool { return o == n })
+	if len(x.contents[hash]) == 0 {
 		delete(x.contents, hash)
 	}
 }

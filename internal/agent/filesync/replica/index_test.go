@@ -18,7 +18,8 @@ func TestContentOutlivesOneOfItsNames(t *testing.T) {
 		if x.holder(video.Data) != x.node(stays) {
 			t.Errorf("without %s, %s does not hold the content", gone, stays)
 		}
-		if x.setDisk(x.node(stays), disk.Entry{}, disk.Stamp{}); len(x.contents) != 0 {
+		x.setDisk(x.node(stays), disk.Entry{}, disk.Stamp{})
+		if len(x.contents) != 0 {
 			t.Errorf("no file is left, but the index has %v", x.contents)
 		}
 	}
@@ -28,7 +29,8 @@ func TestIndexKeepsNothingOfAFileWithoutARecord(t *testing.T) {
 	x := newIndex()
 	x.setDisk(x.node("d/f"), disk.Entry{Kind: disk.File}, disk.Stamp{})
 	x.setDisk(x.node("d/f"), disk.Entry{}, disk.Stamp{})
-	if clear(x.unsaved); !reflect.DeepEqual(x, newIndex()) {
+	clear(x.unsaved)
+	if !reflect.DeepEqual(x, newIndex()) {
 		t.Errorf("got %+v, want an empty index", x)
 	}
 }

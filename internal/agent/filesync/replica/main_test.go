@@ -17,7 +17,8 @@ import (
 // TestMain runs the tests in a mount namespace of their own.
 func TestMain(m *testing.M) {
 	var err error
-	switch flag.Parse(); {
+	flag.Parse()
+	switch {
 	case os.Getenv(apart) == "":
 		err = restartApart()
 	case testing.Short():
@@ -50,7 +51,8 @@ func runInMemory(m *testing.M) error {
 	if err != nil {
 		return err
 	}
-	if err = errors.Join(unix.Mount("tmpfs", folder, "tmpfs", 0, ""), os.Setenv("TMPDIR", folder)); err == nil {
+	err = errors.Join(unix.Mount("tmpfs", folder, "tmpfs", 0, ""), os.Setenv("TMPDIR", folder))
+	if err == nil {
 		m.Run()
 		err = unix.Unmount(folder, unix.MNT_DETACH)
 	}

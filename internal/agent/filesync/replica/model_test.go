@@ -91,7 +91,8 @@ func (m *model) partitions(peers []*peer, steps int) {
 	cut := 0
 	for range steps {
 		i, j := m.IntN(len(peers)), m.IntN(len(peers))
-		switch p := peers[i]; m.IntN(12) {
+		p := peers[i]
+		switch m.IntN(12) {
 		case 0:
 			cut = m.IntN(len(peers) + 1)
 		case 1:
@@ -112,7 +113,8 @@ func (m *model) partitions(peers []*peer, steps int) {
 // absence has one server miss many changes and return after a mishap. It must change nothing on the others.
 func (m *model) absence() {
 	m.Shuffle(len(m.peers), func(i, j int) { m.peers[i], m.peers[j] = m.peers[j], m.peers[i] })
-	p, others := m.peers[0], m.peers[1:]
+	p := m.peers[0]
+	others := m.peers[1:]
 	for _, o := range others {
 		o.now = func() time.Time { return time.Now().AddDate(0, 0, 60) }
 	}

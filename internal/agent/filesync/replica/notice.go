@@ -38,7 +38,8 @@ func (r *Replica) recentConflicts() (n Notice) {
 			break
 		}
 		if n.Count == 0 && b.files > 0 {
-			n.Path, n.Time = disk.Text(b.sample), b.time
+			n.Path = disk.Text(b.sample)
+			n.Time = b.time
 		}
 		n.Count += b.files
 	}

@@ -33,7 +33,8 @@ func (r *Replica) Offers(paths func() []string) (offers []Offer, err error) {
 		}
 		return nil
 	})
-	if r.saveVersions(); !r.rules.Merge {
+	r.saveVersions()
+	if !r.rules.Merge {
 		unmove(offers)
 	}
 	return offers, err
@@ -70,7 +71,8 @@ func (r *Replica) list(record func(*node) Record) (all []Offer, err error) {
 		all = make([]Offer, 0, len(v.all))
 		for _, n := range v.all {
 			o := v.offer(n)
-			if o.Record = record(n); o.Record != (Record{}) {
+			o.Record = record(n)
+			if o.Record != (Record{}) {
 				all = append(all, o)
 			}
 		}

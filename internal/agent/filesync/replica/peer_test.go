@@ -56,9 +56,11 @@ func peers(t *testing.T, n int) (all []*peer) {
 
 // pair returns web1 and web2, which both have the files of a script.
 func pair(t *testing.T, kind, script string) (a, b *peer) {
-	a, b = newPeer(t, kind, "web1", script), newPeer(t, kind, "web2", "")
+	a = newPeer(t, kind, "web1", script)
+	b = newPeer(t, kind, "web2", "")
 	a.sync(b)
-	a.queue, b.queue = nil, nil
+	a.queue = nil
+	b.queue = nil
 	return a, b
 }
 
@@ -71,7 +73,8 @@ func (p *peer) start(rules Rules) {
 	})
 	must.NoError(p.t, err)
 	r.db.NoSync, r.lostAt = true, time.Now().Add(-swapTime) // don't wait for a missing folder
-	p.Replica, p.stop = r, sync.OnceFunc(func() { cancel(); r.Run() })
+	p.Replica = r
+	p.stop = sync.OnceFunc(func() { cancel(); r.Run() })
 	must.NoError(p.t, r.Scan())
 }
 
@@ -91,7 +94,8 @@ func (p *peer) shell(script string) {
 func (p *peer) inBubble(do func(*testing.T)) {
 	defer func(t *testing.T) { p.t = t }(p.t)
 	synctest.Test(p.t, func(t *testing.T) {
-		p.t, p.started = t, time.Now()
+		p.t = t
+		p.started = time.Now()
 		must.NoError(t, p.Scan())
 		do(t)
 	})

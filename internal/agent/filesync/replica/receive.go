@@ -58,7 +58,8 @@ func (r *Replica) Expect(from Sender, offers []Offer) (*Delivery, error) {
 			if n == nil || err != nil { // Commit reports the error
 				continue
 			}
-			if coming[o.Path] = o.Entry; o.Link != "" && coming[o.Link] == o.Entry || v.linkFor(o) != nil || v.reusable(n, o) {
+			coming[o.Path] = o.Entry
+			if o.Link != "" && coming[o.Link] == o.Entry || v.linkFor(o) != nil || v.reusable(n, o) {
 				continue
 			}
 			if broken != nil || !v.reserve(from.Name, d.rest(o)) {
@@ -69,7 +70,8 @@ func (r *Replica) Expect(from Sender, offers []Offer) (*Delivery, error) {
 				d.before[o.Path] = n.have
 			}
 			d.Sparse = d.Sparse || o.Used < o.Size
-			d.Needs, d.arrived[o.Path] = append(d.Needs, o.Path), nil
+			d.Needs = append(d.Needs, o.Path)
+			d.arrived[o.Path] = nil
 			d.findBasis(v, n, o)
 		}
 		return nil
@@ -96,7 +98,8 @@ func (d *Delivery) findBasis(v *visit, n *node, o Offer) {
 	if basis.have.Size < deltaSize {
 		return
 	}
-	if work, _ := disk.SpaceAt(d.Basis); work.Device == basis.stamp.Device || v.workSpare() >= basis.stamp.Used { // a link, or a copy
+	work, _ := disk.SpaceAt(d.Basis)
+	if work.Device == basis.stamp.Device || v.workSpare() >= basis.stamp.Used { // a link, or a copy
 		_ = v.root.Keep(v.ctx, basis.path, filepath.Join(d.Basis, o.Path)) // without it, rsync sends the whole file
 	}
 }

@@ -54,7 +54,8 @@ func (v *visit) recheck() {
 	}
 	w.enter(disk.Top, watch.Named)
 	v.warn(watching, w.blind)
-	v.checked, v.took = begin, time.Since(begin)
+	v.checked = begin
+	v.took = time.Since(begin)
 }
 
 // unchecked returns why the tree may have changes that we have not detected, or "".
@@ -77,7 +78,8 @@ func (r *Replica) followMounts() {
 		return
 	}
 	if mounts := r.innerMounts(); !slices.Equal(mounts, r.inner) {
-		r.inner, r.top = mounts, disk.Inode{}
+		r.inner = mounts
+		r.top = disk.Inode{}
 	}
 }
 

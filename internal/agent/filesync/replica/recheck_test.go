@@ -16,10 +16,12 @@ func TestBlindTreeIsUncheckedUntilARecheck(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := server(t, "web1", "true")
-			r.rules.Rescan, r.checked = time.Hour, time.Now().Add(-time.Minute)
+			r.rules.Rescan = time.Hour
+			r.checked = time.Now().Add(-time.Minute)
 			r.watcher.Remove(".")
 			shell(t, r.rules.Path, "echo new > page")
-			if blind(r); r.unchecked() == "" {
+			blind(r)
+			if r.unchecked() == "" {
 				t.Error("the tree counts as checked")
 			}
 			begin := time.Now()

@@ -39,7 +39,8 @@ func (v *visit) next(r Record, e disk.Entry) Record {
 	next := Record{Entry: e, Version: max(e.Mtime, r.Version+1), Born: r.Born}
 	switch {
 	case e.Kind == disk.Gone:
-		next.Deleted, next.Born = v.now().Unix(), 0
+		next.Deleted = v.now().Unix()
+		next.Born = 0
 		if v.rules.Shared { // a found folder's version is below its time
 			next.Version = max(next.Version, r.Mtime)
 		}
@@ -52,7 +53,8 @@ func (v *visit) next(r Record, e disk.Entry) Record {
 	if !v.rules.Merge {
 		return next
 	}
-	next.Seen, next.Found = r.Seen, v.crashed && e.Kind != disk.Gone
+	next.Seen = r.Seen
+	next.Found = v.crashed && e.Kind != disk.Gone
 	if next.Found && e.Kind == disk.Folder {
 		next.Version = r.Version + 1
 	}

@@ -94,11 +94,13 @@ func Open(ctx context.Context, rules Rules, self, folder string, hooks Hooks) (_
 	if r.mountTable, err = disk.OpenMountTable(); err != nil {
 		return nil, err
 	}
-	if err = r.loadIndex(); err == nil {
+	err = r.loadIndex()
+	if err == nil {
 		r.watcher, err = watch.New(rules.Path, filepath.Join(folder, "canary"))
 	}
 	if err != nil {
-		if r.mountTable.Close(); r.db != nil {
+		r.mountTable.Close()
+		if r.db != nil {
 			r.db.Close()
 		}
 		return nil, err
@@ -125,7 +127,8 @@ func (r *Replica) Run() {
 		r.every(min(time.Minute, max(r.rules.Trash, time.Second)), r.emptyTrash)
 	})
 	for r.ctx.Err() == nil {
-		begin, pause := time.Now(), time.Second
+		begin := time.Now()
+		pause := time.Second
 		_ = r.visit(func(v *visit) error { // the status shows the problem
 			v.follow()
 			pause = min(pause, v.review())

@@ -45,7 +45,8 @@ func shell(t *testing.T, folder, script string) {
 		return
 	}
 	cmd := exec.Command("bash", "-ec", script)
-	cmd.Dir, cmd.Env = folder, append(os.Environ(), "LC_ALL=C")
+	cmd.Dir = folder
+	cmd.Env = append(os.Environ(), "LC_ALL=C")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v: %s", script, err, out)
 	}
@@ -105,7 +106,8 @@ func TestOffersStayInTheTree(t *testing.T) {
 }
 
 func TestFolderBecomesALinkDuringADelivery(t *testing.T) {
-	from, to := server(t, "web1", "mkdir -p a/b"), server(t, "web2", "mkdir -p ../outside/b")
+	from := server(t, "web1", "mkdir -p a/b")
+	to := server(t, "web2", "mkdir -p ../outside/b")
 	commit(t, fetch(t, from, to))
 	run(t, from, "echo x > a/b/page")
 	d := fetch(t, from, to)
@@ -115,10 +117,12 @@ func TestFolderBecomesALinkDuringADelivery(t *testing.T) {
 }
 
 func TestEpochIsCheckedAtCommit(t *testing.T) {
-	from, to := server(t, "web1", "echo stale > page"), server(t, "web2", "")
+	from := server(t, "web1", "echo stale > page")
+	to := server(t, "web2", "")
 	d := fetch(t, from, to)
 	must.NoError(t, to.Meet(Sender{"web3", Claim{Epoch: 2, Origin: "web3"}}))
-	if _, err := d.Commit(nil); err == nil || !strings.Contains(err.Error(), "the origin is web3 in epoch 2") {
+	_, err := d.Commit(nil)
+	if err == nil || !strings.Contains(err.Error(), "the origin is web3 in epoch 2") {
 		t.Errorf("got %v, want a refusal", err)
 	}
 	must.NoError(t, from.Meet(Sender{"web2", to.claim()}))
@@ -127,7 +131,8 @@ func TestEpochIsCheckedAtCommit(t *testing.T) {
 }
 
 func TestChangedByteIsRefused(t *testing.T) {
-	from, to := server(t, "web1", "echo one | tee bad good"), server(t, "web2", "")
+	from := server(t, "web1", "echo one | tee bad good")
+	to := server(t, "web2", "")
 	d := fetch(t, from, to)
 	must.NoError(t, os.WriteFile(d.Folder+"/bad", []byte("onE\n"), 0o600))
 	commit(t, d, Failure{"bad", disk.ErrContent.Error()})
@@ -135,7 +140,8 @@ func TestChangedByteIsRefused(t *testing.T) {
 }
 
 func TestExcludedPathOutlivesItsFolder(t *testing.T) {
-	from, to := server(t, "web1", "mkdir var; touch var/page"), server(t, "web2", "mkdir var; touch var/own")
+	from := server(t, "web1", "mkdir var; touch var/page")
+	to := server(t, "web2", "mkdir var; touch var/own")
 	commit(t, fetch(t, from, to))
 	run(t, from, "mv var lib")
 	commit(t, fetch(t, from, to), Failure{"var", "the folder should go, but it holds the excluded var/own: move that away"})

@@ -101,7 +101,8 @@ func (v *visit) reserve(sender string, size int64) bool {
 	if v.bins == nil {
 		_ = v.readTrash(true) // then there is nothing to evict
 	}
-	if short := size - spare(work) + v.expected(); short > 0 && (short > v.evictable() || !v.evict(func() bool { return v.workSpare() >= size })) {
+	short := size - spare(work) + v.expected()
+	if short > 0 && (short > v.evictable() || !v.evict(func() bool { return v.workSpare() >= size })) {
 		return false
 	}
 	v.coming[sender] += size
@@ -126,7 +127,8 @@ func (d *Delivery) dropLeftovers() {
 	var left []string
 	_ = filepath.Walk(d.Folder, func(path string, info fs.FileInfo, err error) error {
 		if err == nil && !info.IsDir() && !offered[path] {
-			left, sizes[path] = append(left, path), info.Size()
+			left = append(left, path)
+			sizes[path] = info.Size()
 		}
 		return nil
 	})

@@ -13,7 +13,8 @@ import (
 func TestFullDiskTakesTheFilesThatFit(t *testing.T) {
 	for _, folder := range []string{"site", "work"} {
 		t.Run(folder, func(t *testing.T) {
-			a, b := newPeer(t, oneWay, "web1", random+"a b c d; echo > small; touch empty"), newPeer(t, oneWay, "web2", "")
+			a := newPeer(t, oneWay, "web1", random+"a b c d; echo > small; touch empty")
+			b := newPeer(t, oneWay, "web2", "")
 			mount(t, b.home+"/"+folder)
 			equal(t, "sent", "a b c empty small", a.sync(b, Failure{"d", unix.ENOSPC.Error()}))
 			b.wantNames("a b c empty small")

@@ -41,7 +41,8 @@ func (v *visit) follow() {
 	}
 	if !batch.Canary.IsZero() {
 		v.finish()
-		v.changed, v.filling = nil, nil
+		v.changed = nil
+		v.filling = nil
 		v.hooks.Canary(batch.Canary)
 	}
 }
@@ -51,7 +52,8 @@ func (v *visit) scan() {
 	v.meter.Begin("scanning", int64(v.present), "files")
 	defer v.meter.Begin("", 0, "")
 	begin := time.Now()
-	v.inner, v.remote = v.innerMounts(), false
+	v.inner = v.innerMounts()
+	v.remote = false
 	for _, folder := range append([]string{disk.Top}, v.inner...) {
 		v.noteMounts(folder)
 		v.remote = v.remote || disk.IsRemote(path.Join(v.rules.Path, folder))
@@ -65,7 +67,9 @@ func (v *visit) scan() {
 		}
 	}
 	v.warn(watching, w.blind)
-	v.top, v.scanned, v.checked = v.root.Inode, time.Now(), begin
+	v.top = v.root.Inode
+	v.scanned = time.Now()
+	v.checked = begin
 }
 
 // A walk is one pass over paths of the tree. It reads each path at most once.
@@ -98,7 +102,8 @@ func (w *walk) enter(name string, change watch.Change) {
 	default:
 		err = w.list(n)
 	}
-	if w.warn(reading+name, err); err == nil {
+	w.warn(reading+name, err)
+	if err == nil {
 		for _, child := range slices.Collect(maps.Keys(w.children[name])) {
 			w.enter(child, watch.Named)
 		}

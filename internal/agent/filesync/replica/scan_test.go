@@ -14,7 +14,8 @@ import (
 func (p *peer) follow(script string) {
 	p.t.Helper()
 	p.shell(script)
-	p.canary, p.checked = false, time.Now().Add(time.Hour)
+	p.canary = false
+	p.checked = time.Now().Add(time.Hour)
 	for p.watcher.SendCanary(); !p.canary; {
 		<-p.watcher.Ready
 		must.NoError(p.t, p.visit(func(v *visit) error { v.follow(); return nil }))

@@ -30,7 +30,8 @@ func TestSetuidNeedsTheReceiversConsent(t *testing.T) {
 			a.sync(b, refusals("group", "later", "link", "other")...)
 			b.shell(`test -f page -a -g folder -a -z "$(find .. -type f -perm /6000)"`)
 
-			b.rules.AllowSetuid, b.rules.AllowSetgid = []uint32{7}, []uint32{8}
+			b.rules.AllowSetuid = []uint32{7}
+			b.rules.AllowSetgid = []uint32{8}
 			a.queue = a.rules.Refused() // a sender tries them again
 			a.sync(b, refusals("other")...)
 			b.shell("test -u later -a -u link -a -g group")
@@ -43,7 +44,8 @@ func TestSetuidNeedsTheReceiversConsent(t *testing.T) {
 }
 
 func TestCapabilitiesDoNotArrive(t *testing.T) {
-	from, to := server(t, "web1", "echo 1 >program"), server(t, "web2", "")
+	from := server(t, "web1", "echo 1 >program")
+	to := server(t, "web2", "")
 	d := fetch(t, from, to)
 	netRaw := "%01%00%00%02%00%20" + strings.Repeat("%00", 14)
 	d.offers[1].Xattrs = disk.Text("security.capability=" + netRaw + "&trusted.x=1")

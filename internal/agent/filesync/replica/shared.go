@@ -45,7 +45,9 @@ func (v *visit) keepFolder(n *node, o Offer) Record {
 	if !v.rules.Shared {
 		return kept
 	}
-	kept.Version, kept.Seen, kept.Born = max(kept.Version, n.Version), n.Seen, n.Born
+	kept.Version = max(kept.Version, n.Version)
+	kept.Seen = n.Seen
+	kept.Born = n.Born
 	if o.Kind == disk.Gone { // a file must lose as in a conflict, so that its server keeps it
 		kept.Seen = kept.Seen.union(o.Seen)
 	}
@@ -117,10 +119,12 @@ func (v *visit) holdsNoFile(folder string) bool {
 // may not describe this folder (see doubt), differences don't count as local changes: a missing file is fetched again, and a
 // different file competes with the peers' versions by its mtime.
 func (v *visit) scanNewFolder() error {
-	first, doubt := len(v.all) == 0, v.doubt()
+	first := len(v.all) == 0
+	doubt := v.doubt()
 	folder, running := "", ""
 	if v.rules.Shared {
-		folder, running = v.root.ID(), bootID()
+		folder = v.root.ID()
+		running = bootID()
 	}
 	if v.rules.Merge && (first || doubt != "" || v.state.Writer == "") {
 		// Take a new writer ID, so that new writes don't appear to supersede writes that we have forgotten.
@@ -136,7 +140,9 @@ func (v *visit) scanNewFolder() error {
 	v.finding = first || doubt != ""
 	v.crashed = v.rules.Shared && v.scanned.IsZero() && v.state.Running != ""
 	v.scan()
-	if v.finding, v.crashed = false, false; v.ctx.Err() != nil {
+	v.finding = false
+	v.crashed = false
+	if v.ctx.Err() != nil {
 		return errStopping
 	}
 	if doubt != "" {
@@ -149,7 +155,10 @@ func (v *visit) scanNewFolder() error {
 	if folder == v.state.Folder && running == v.state.Running {
 		return nil
 	}
-	return v.store(func(s *state) { s.Folder, s.Running = folder, running })
+	return v.store(func(s *state) {
+		s.Folder = folder
+		s.Running = running
+	})
 }
 
 func (v *visit) forgetMissing(why string) {
@@ -166,7 +175,8 @@ func (v *visit) forgetMissing(why string) {
 		}
 		v.changed = append(v.changed, n.path)
 	}
-	if v.resets++; missing > 0 {
+	v.resets++
+	if missing > 0 {
 		v.emit("REFILL", slog.LevelWarn, "%s: fetching %s from the other servers", why, countFiles(missing))
 	}
 }

@@ -85,7 +85,11 @@ func TestMergingTreeBecomesShared(t *testing.T) {
 		for _, n := range p.all {
 			p.setRecord(n, Record{Entry: n.Entry, Version: n.Version, Deleted: n.Deleted})
 		}
-		must.NoError(t, p.store(func(s *state) { s.Writer, s.Folder, s.Running = "", "", "" }))
+		must.NoError(t, p.store(func(s *state) {
+			s.Writer = ""
+			s.Folder = ""
+			s.Running = ""
+		}))
 		p.away(func() {})
 	}
 	converge(t, all...)

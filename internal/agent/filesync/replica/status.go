@@ -33,7 +33,8 @@ func (r *Replica) publish() {
 		Trash: r.trashed, Checked: r.checked, Unchecked: r.unchecked(),
 	}
 	if s.Drift > 0 {
-		s.Paused, s.Examples = r.paused, r.examples
+		s.Paused = r.paused
+		s.Examples = r.examples
 	}
 	r.status.Store(s)
 	r.expiry.Store(new(r.state.Expiry))

@@ -58,13 +58,18 @@ func (r *Replica) loadState() error {
 	if r.state.Path == disk.Text(r.rules.Path) {
 		return nil
 	}
-	return r.store(func(s *state) { s.Version, s.Path, s.Mounts = format, disk.Text(r.rules.Path), nil })
+	return r.store(func(s *state) {
+		s.Version = format
+		s.Path = disk.Text(r.rules.Path)
+		s.Mounts = nil
+	})
 }
 
 // store applies change to a copy of the replica's state and writes that to state.json. Only then does it update r.state.
 func (r *Replica) store(change func(*state)) error {
 	s := r.state
-	s.Mounts, s.Deleted = slices.Clone(s.Mounts), slices.Clone(s.Deleted)
+	s.Mounts = slices.Clone(s.Mounts)
+	s.Deleted = slices.Clone(s.Deleted)
 	change(&s)
 	text, err := json.Marshal(s)
 	if err == nil {

@@ -8,7 +8,8 @@ import (
 )
 
 func TestDeposedOriginKeepsItsFiles(t *testing.T) {
-	old, next := server(t, "web1", "echo one | tee page kept"), server(t, "web2", "")
+	old := server(t, "web1", "echo one | tee page kept")
+	next := server(t, "web2", "")
 	old.rules.Failover = true
 	commit(t, fetch(t, old, next))
 	run(t, old, "echo unsent | tee page upload")
@@ -19,7 +20,8 @@ func TestDeposedOriginKeepsItsFiles(t *testing.T) {
 	must.NoError(t, old.Forget(from, []string{"upload"}))
 	commit(t, fetch(t, next, old))
 	wanted, err := old.Wanted(from)
-	if must.NoError(t, err); len(wanted) != 1 {
+	must.NoError(t, err)
+	if len(wanted) != 1 {
 		t.Fatalf("it asks for %q, want the upload, although that is a third of the tree", wanted)
 	}
 	must.NoError(t, old.Rejoined(from)) // too early
@@ -39,7 +41,8 @@ func TestDeposedOriginKeepsItsFiles(t *testing.T) {
 }
 
 func TestChangedCopyDoesNotSucceed(t *testing.T) {
-	old, next := server(t, "web1", "echo one > page"), server(t, "web2", "")
+	old := server(t, "web1", "echo one > page")
+	next := server(t, "web2", "")
 	commit(t, fetch(t, old, next))
 	shell(t, next.rules.Path, "rm page")
 	if err := next.Succeed(next.claim(), 3); err == nil || err.Error() != "web2 has local changes" {

@@ -37,7 +37,8 @@ func (v *visit) takes(from Sender, o Offer) (*node, error) {
 	case n.heal && (o.Entry == n.Entry || from.isOrigin()):
 		take = true
 	case v.rules.Merge:
-		if take = o.Newer(n.Record) || v.linksDiffer(n, o); n.Newer(o.Record) {
+		take = o.Newer(n.Record) || v.linksDiffer(n, o)
+		if n.Newer(o.Record) {
 			v.changed = append(v.changed, n.path) // the sender is behind
 		}
 	case from.isOrigin():

@@ -17,7 +17,8 @@ import (
 // monotonic time since. The trash stamps a file with the later time and checks expiry against the earlier, so setting the
 // clock does not empty the trash.
 func (r *Replica) clocks() (earlier, later time.Time) {
-	wall, steady := r.now().UTC(), r.started.Add(time.Since(r.started)).UTC()
+	wall := r.now().UTC()
+	steady := r.started.Add(time.Since(r.started)).UTC()
 	if wall.Before(steady) {
 		return wall, steady
 	}
@@ -56,10 +57,12 @@ func (v *visit) usualReason(n *node, o Record) Reason {
 
 // weight returns the trash space in bytes, and the number of files, of n and everything below it.
 func (x *index) weight(n *node) (bytes int64, files int) {
-	bytes, files = nameCost+n.stamp.Used, counts(n.have)
+	bytes = nameCost + n.stamp.Used
+	files = counts(n.have)
 	for _, child := range x.children[n.path] {
 		b, f := x.weight(child)
-		bytes, files = bytes+b, files+f
+		bytes = bytes + b
+		files = files + f
 	}
 	return bytes, files
 }
@@ -77,7 +80,10 @@ func (v *visit) discard(n *node, reason Reason, save func(ctx context.Context, n
 	if err := save(v.ctx, n.path, filepath.Join(v.trashFolder(), b.name, n.path)); err != nil {
 		return false, fmt.Errorf("move to the trash: %w", err)
 	}
-	b.bytes, b.files, b.sample, v.trashed = b.bytes+bytes, b.files+files, n.path, v.trashed+bytes
+	b.bytes = b.bytes + bytes
+	b.files = b.files + files
+	b.sample = n.path
+	v.trashed = v.trashed + bytes
 	return true, nil
 }
 
@@ -87,7 +93,8 @@ const emptying = "empty the trash"
 func (r *Replica) emptyTrash() {
 	all, err := listBins(r.trashFolder())
 	for _, b := range all {
-		if now, _ := r.clocks(); now.Sub(b.time) >= r.rules.Trash && b.reason != Rescued && r.ctx.Err() == nil {
+		now, _ := r.clocks()
+		if now.Sub(b.time) >= r.rules.Trash && b.reason != Rescued && r.ctx.Err() == nil {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(r.trashFolder(), b.name)))
 		}
 	}
@@ -116,7 +123,8 @@ func (r *Replica) Trash(below string) ([]Trashed, error) {
 	for _, b := range bins {
 		folder := filepath.Join(r.trashFolder(), b.name)
 		err = errors.Join(err, filepath.Walk(folder, func(path string, info fs.FileInfo, err error) error {
-			if name := strings.TrimPrefix(path, folder+"/"); err == nil && !info.IsDir() && disk.Within(name, below) {
+			name := strings.TrimPrefix(path, folder+"/")
+			if err == nil && !info.IsDir() && disk.Within(name, below) {
 				all = append(all, Trashed{disk.Text(name), disk.Text(folder), b.time, info.Size(), b.reason})
 			}
 			if errors.Is(err, fs.ErrNotExist) { // it has just expired

@@ -37,8 +37,10 @@ func full(name disk.Text, r *Replica) Failure {
 }
 
 func TestTrashLimit(t *testing.T) {
-	from, to := server(t, "web1", "touch lock; "+random+"a b c d e big"), server(t, "web2", "")
-	from.rules.MaxDelete, to.rules.TrashSize = 100, 1<<20
+	from := server(t, "web1", "touch lock; "+random+"a b c d e big")
+	to := server(t, "web2", "")
+	from.rules.MaxDelete = 100
+	to.rules.TrashSize = 1 << 20
 	step := func(script string, want ...Failure) {
 		t.Helper()
 		run(t, from, script)
@@ -69,7 +71,8 @@ func TestConflictsAreKeptAndReported(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			all := peers(t, 2)
 			a, b := all[0], all[1]
-			a.rules.Shared, b.rules.Shared = kind == "shared", kind == "shared"
+			a.rules.Shared = kind == "shared"
+			b.rules.Shared = kind == "shared"
 			run(t, a.Replica, "echo old | tee both one same")
 			a.send(b, 9)
 			run(t, b.Replica, "echo loser > both; echo new > same")
@@ -96,13 +99,15 @@ func TestLeftoversAreBounded(t *testing.T) {
 	must.NoError(t, err)
 	r.emptyTrash()
 	got := contents(t, r.incoming(""))
-	if _, ok := got["web1/files/a"]; !ok || len(got) != 5 || !strings.HasSuffix(got["web1/files/large"], "99") {
+	_, ok := got["web1/files/a"]
+	if !ok || len(got) != 5 || !strings.HasSuffix(got["web1/files/large"], "99") {
 		t.Errorf("got %v, want only a and large of web1", got)
 	}
 }
 
 func TestMovedFolderWithADeletedFile(t *testing.T) {
-	from, to := server(t, "web1", "mkdir a b; echo 1 > a/1; echo 2 > a/2; echo 3 > b/3"), server(t, "web2", "")
+	from := server(t, "web1", "mkdir a b; echo 1 > a/1; echo 2 > a/2; echo 3 > b/3")
+	to := server(t, "web2", "")
 	from.rules.MaxDelete = 100
 	commit(t, fetch(t, from, to))
 	run(t, from, "rm a/1")
@@ -130,7 +135,8 @@ func TestOldReleaseMayLeaveTheTrashEarlyUnlessEdited(t *testing.T) {
 
 func TestDeletingOneOfTwoHardLinksLosesNothing(t *testing.T) {
 	a, b := pair(t, oneWay, smallSite)
-	a.rules.MaxDelete, a.rules.FreeDeletes = 0, 0
+	a.rules.MaxDelete = 0
+	a.rules.FreeDeletes = 0
 	a.run("rm h")
 	a.sync(b)
 	wantTrash(t, b.Replica, "overwritten h")

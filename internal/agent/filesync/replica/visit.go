@@ -37,7 +37,8 @@ func (r *Replica) visit(do func(*visit) error) error {
 	defer r.publish()
 	r.followMounts()
 	root, err := r.open()
-	if r.setProblem(err); err != nil {
+	r.setProblem(err)
+	if err != nil {
 		return err
 	}
 	defer root.Close()
@@ -85,7 +86,8 @@ func (r *Replica) open() (*disk.Root, error) {
 	if err := os.MkdirAll(r.rules.Path, 0o755); err != nil {
 		return nil, err
 	}
-	if root, err = disk.Open(r.rules.Path); err == nil && top.Kind == disk.Folder {
+	root, err = disk.Open(r.rules.Path)
+	if err == nil && top.Kind == disk.Folder {
 		_ = root.SetAttributes(disk.Top, top.Entry) // the scan sees what is wrong
 	}
 	return root, err
@@ -93,10 +95,12 @@ func (r *Replica) open() (*disk.Root, error) {
 
 func (r *Replica) setProblem(err error) {
 	if err == nil {
-		r.problem, r.lostAt = "", time.Time{}
+		r.problem = ""
+		r.lostAt = time.Time{}
 		return
 	}
-	if r.top = (disk.Inode{}); r.lostAt.IsZero() {
+	r.top = (disk.Inode{})
+	if r.lostAt.IsZero() {
 		r.lostAt = time.Now()
 	}
 	if r.problem != err.Error() && (r.scanned.IsZero() || time.Since(r.lostAt) > swapTime/4) {

@@ -31,7 +31,8 @@ func TestMissingFolder(t *testing.T) {
 					time.Sleep(700 * time.Millisecond)
 				}
 				p.wantEvents("STOPPED " + problem)
-				if equal(t, "made again", row.remade, p.Scan() == nil); row.remade {
+				equal(t, "made again", row.remade, p.Scan() == nil)
+				if row.remade {
 					p.shell("test $(stat -c %a .) = 750")
 				}
 			})

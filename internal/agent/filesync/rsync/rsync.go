@@ -69,7 +69,10 @@ func Receive(ctx context.Context, s Stream, folder, basis string, sparse bool) e
 		args = append(args, "--copy-dest", basis)
 	}
 	cmd := command(ctx, append(args, ".", folder+"/")...)
-	return run(cmd, s, in, func(socket *os.File) { cmd.Stdin, cmd.Stdout = socket, socket })
+	return run(cmd, s, in, func(socket *os.File) {
+		cmd.Stdin = socket
+		cmd.Stdout = socket
+	})
 }
 
 // Copy copies a local folder, with all attributes and hard links.
@@ -119,14 +122,16 @@ func run(cmd *exec.Cmd, s Stream, in io.Reader, attach func(*os.File)) error {
 	go func() { // rsync reports a copy that breaks off
 		defer close(sent)
 		_, _ = io.Copy(s, ours)
-		_, _ = s.CloseWrite(), ours.CloseRead()
+		_ = s.CloseWrite()
+		_ = ours.CloseRead()
 	}()
 	_, _ = io.Copy(ours, in)
 	_ = ours.CloseWrite()
 	_, _ = io.Copy(io.Discard, in)
 	<-sent
 	ours.Close()
-	if err = <-exited; errors.Is(err, exec.ErrWaitDelay) {
+	err = <-exited
+	if errors.Is(err, exec.ErrWaitDelay) {
 		return nil // rsync succeeded, and a child waited for a slow link
 	}
 	return explain(err, stderr.Bytes())
@@ -145,7 +150,8 @@ func socketPair() (*net.UnixConn, *os.File, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	ours, theirs := os.NewFile(uintptr(fds[0]), "socket"), os.NewFile(uintptr(fds[1]), "socket")
+	ours := os.NewFile(uintptr(fds[0]), "socket")
+	theirs := os.NewFile(uintptr(fds[1]), "socket")
 	defer ours.Close()
 	conn, err := net.FileConn(ours)
 	if err != nil {

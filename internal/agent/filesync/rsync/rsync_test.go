@@ -30,7 +30,8 @@ func TestReceiverDecides(t *testing.T) {
 	here, _ := os.Getwd()
 	up, upWriter := io.Pipe()
 	down, downWriter := io.Pipe()
-	sender, sent := pipes{down, upWriter}, make(chan error)
+	sender := pipes{down, upWriter}
+	sent := make(chan error)
 	cmd := command(t.Context(), "-I", "--blocking-io", "--rsh", shell, "--backup-dir", here+"/outside", "-M--log-file="+here+"/outside/log",
 		"--perms", "from/page", "from/link", "from/tool", "receiver:"+here+"/outside")
 	go func() { sent <- run(cmd, sender, sender, func(f *os.File) { cmd.ExtraFiles = []*os.File{f} }) }()

@@ -71,7 +71,8 @@ func (k *Keeper) observe(session *cluster.Session, state store.State) {
 	claim := k.Tree.Claim()
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.state = state; m.Epoch > k.last.Epoch && m.Epoch <= claim.Epoch+maxEpochStep {
+	k.state = state
+	if m.Epoch > k.last.Epoch && m.Epoch <= claim.Epoch+maxEpochStep {
 		k.last = m
 	}
 	k.noteLease(claim)
@@ -90,7 +91,8 @@ func (k *Keeper) noteLease(claim wire.Claim) {
 		k.free = time.Now()
 	}
 	if claim != k.claim {
-		k.claim, k.started = claim, time.Now()
+		k.claim = claim
+		k.started = time.Now()
 	}
 }
 

@@ -91,14 +91,16 @@ func (k *Keeper) Run(ctx context.Context, session *cluster.Session) {
 	})
 	for pause := lookEvery; sleep.For(ctx, pause) == nil; {
 		claim := k.Tree.Claim()
-		if pause = lookEvery; claim.Origin == k.Self {
+		pause = lookEvery
+		if claim.Origin == k.Self {
 			k.setReason("")
 			k.hold(ctx, session.Store(), claim)
 			continue
 		}
 		_, fit, reason := k.judge(claim)
 		if fit {
-			reason, pause = k.takeOver(ctx, session, claim), retryAfter
+			reason = k.takeOver(ctx, session, claim)
+			pause = retryAfter
 		}
 		if ctx.Err() == nil {
 			k.setReason(reason)
@@ -112,7 +114,11 @@ func (k *Keeper) Run(ctx context.Context, session *cluster.Session) {
 func (k *Keeper) reset(session *cluster.Session) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.session, k.started, k.state, k.free, k.reason = session, time.Now(), store.State{Err: store.ErrUnavailable}, time.Time{}, ""
+	k.session = session
+	k.started = time.Now()
+	k.state = store.State{Err: store.ErrUnavailable}
+	k.free = time.Time{}
+	k.reason = ""
 }
 
 // hold holds the lease until the claim changes, or the lease is lost. When the agent stops, the lease runs out by itself,
@@ -135,7 +141,8 @@ func (k *Keeper) hold(ctx context.Context, s store.Store, claim wire.Claim) {
 		case <-reign.Done():
 		}
 	}
-	if lease.Detach(); ctx.Err() == nil {
+	lease.Detach()
+	if ctx.Err() == nil {
 		_ = lease.Revoke(ctx) // else it expires
 	}
 }

@@ -58,7 +58,10 @@ func TestSuccession(t *testing.T) {
 			s.want(10, "b>c; c>c")
 		},
 		"no copy is complete": func(s *site) {
-			s.change(func() { s.b.lagging, s.c.evidence.Unfit = true, "c has local changes" })
+			s.change(func() {
+				s.b.lagging = true
+				s.c.evidence.Unfit = "c has local changes"
+			})
 			s.wait(8)
 			s.a.stop()
 			s.want(20, "b>a b was 8s behind; c>a c has local changes")
@@ -108,7 +111,8 @@ func TestSuccession(t *testing.T) {
 		"the first receiver is fit a moment after the second": func(s *site) {
 			heal := func() { s.change(func() { s.b.evidence.Unfit = "" }) }
 			s.change(func() {
-				s.b.evidence.Unfit, s.c.polled = "not yet", func() { time.AfterFunc(100*time.Millisecond, heal) }
+				s.b.evidence.Unfit = "not yet"
+				s.c.polled = func() { time.AfterFunc(100*time.Millisecond, heal) }
 			})
 			s.a.stop()
 			s.want(12, "b>b; c>b")

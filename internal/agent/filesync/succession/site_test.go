@@ -52,7 +52,9 @@ func newSite(t *testing.T) *site {
 		x.keeper = New(Options{Name: "site", Self: name, Servers: []string{"a", "b", "c"}, Tree: x, Waits: waits})
 		return x
 	}
-	s.a, s.b, s.c = add("a", cluster.Server), add("b", cluster.Server), add("c", cluster.Server)
+	s.a = add("a", cluster.Server)
+	s.b = add("b", cluster.Server)
+	s.c = add("c", cluster.Server)
 	for _, x := range s.all() {
 		x.start()
 	}
@@ -85,7 +87,8 @@ func (s *site) meet(x, y *server) bool {
 		x, y = y, x
 	}
 	if x.claim.Epoch < y.claim.Epoch {
-		x.claim, x.evidence = y.claim, Evidence{}
+		x.claim = y.claim
+		x.evidence = Evidence{}
 	}
 	return true
 }
@@ -94,7 +97,8 @@ func (s *site) send() {
 	for _, from := range s.all() {
 		for _, to := range s.all() {
 			if s.meet(from, to) && to.claim.Origin == from.name {
-				if to.evidence.Heard = time.Now(); !to.lagging {
+				to.evidence.Heard = time.Now()
+				if !to.lagging {
 					to.evidence.Complete = time.Now()
 				}
 			}
@@ -116,7 +120,8 @@ func (s *server) Poll(context.Context, wire.Claim) map[string]Opinion {
 	opinions := map[string]Opinion{}
 	for _, other := range s.all() {
 		var reached bool
-		if s.change(func() { reached = s.meet(s, other) }); reached {
+		s.change(func() { reached = s.meet(s, other) })
+		if reached {
 			opinions[other.name] = other.keeper.Opinion(other.Claim())
 		}
 	}
@@ -132,8 +137,12 @@ func (s *server) Succeed(from wire.Claim, epoch uint64) (err error) {
 	s.change(func() {
 		if s.claim != from {
 			err = errors.New("moved")
-		} else if err = s.refusal; err == nil {
-			s.claim, s.evidence = wire.Claim{Epoch: epoch, Origin: s.name}, Evidence{}
+		} else {
+			err = s.refusal
+			if err == nil {
+				s.claim = wire.Claim{Epoch: epoch, Origin: s.name}
+				s.evidence = Evidence{}
+			}
 		}
 	})
 	return err

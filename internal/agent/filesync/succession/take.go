@@ -48,7 +48,8 @@ func successor(servers []string, origin string, opinions map[string]Opinion) (ne
 	if _, answers := opinions[origin]; answers {
 		return "", origin + " answers, but sends nothing"
 	}
-	receivers, silent := 0, age(time.Time{})
+	receivers := 0
+	silent := age(time.Time{})
 	for _, name := range servers {
 		if name == origin {
 			continue
@@ -88,7 +89,8 @@ func (k *Keeper) move(ctx context.Context, session *cluster.Session, claim wire.
 	}
 	k.mu.Lock()
 	// Two epochs on, because the origin may have handed over to a server that never heard of it.
-	m, seen := move{max(claim.Epoch+2, k.last.Epoch+1), time.Now()}, k.state.Find(k.moveKey()).Version
+	m := move{max(claim.Epoch+2, k.last.Epoch+1), time.Now()}
+	seen := k.state.Find(k.moveKey()).Version
 	k.mu.Unlock()
 	data, _ := json.Marshal(m) // a number and a time
 	_, err = s.Commit(ctx, store.Txn{

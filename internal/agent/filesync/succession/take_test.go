@@ -10,7 +10,8 @@ func TestSuccessor(t *testing.T) {
 	fit := func(silent, behind time.Duration) Opinion {
 		return Opinion{silent * time.Second, behind * time.Second, true}
 	}
-	good, unfit := fit(4, 4), Opinion{Silent: 4 * time.Second}
+	good := fit(4, 4)
+	unfit := Opinion{Silent: 4 * time.Second}
 	for _, row := range []struct {
 		name         string
 		opinions     opinions
@@ -25,7 +26,8 @@ func TestSuccessor(t *testing.T) {
 		{"the origin answers", opinions{"a": unfit, "b": good, "c": good, "d": good}, "", "a answers, but sends nothing"},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			if next, reason := successor([]string{"a", "b", "c", "d", "e"}, "a", row.opinions); next != row.next || reason != row.reason {
+			next, reason := successor([]string{"a", "b", "c", "d", "e"}, "a", row.opinions)
+			if next != row.next || reason != row.reason {
 				t.Errorf("got %q, %q; want %q, %q", next, reason, row.next, row.reason)
 			}
 		})

@@ -39,10 +39,12 @@ func (w *Watcher) note(wd int, mask uint32, base string) {
 	name := path.Join(folder, base)
 	switch {
 	case mask&unix.IN_Q_OVERFLOW != 0:
-		w.batch.Overflow, w.sent = true, time.Time{}
+		w.batch.Overflow = true
+		w.sent = time.Time{}
 		clear(w.writing)
 	case wd == w.canaryWatch:
-		w.batch.Canary, w.sent = w.sent, time.Time{}
+		w.batch.Canary = w.sent
+		w.sent = time.Time{}
 	case !watched:
 	case mask&(unix.IN_IGNORED|unix.IN_MOVE_SELF) != 0:
 		w.report(folder, Named)

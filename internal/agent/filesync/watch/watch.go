@@ -96,7 +96,8 @@ func (w *Watcher) Add(folder, path string) error {
 		w.remove(folder)
 	}
 	delete(w.watches, w.folders[wd])
-	w.folders[wd], w.watches[folder] = folder, wd
+	w.folders[wd] = folder
+	w.watches[folder] = wd
 	return nil
 }
 

@@ -42,7 +42,8 @@ func (c *Client) Grant(ctx context.Context, ttl time.Duration) (*store.Lease, er
 	if err != nil && !errors.Is(err, rpctypes.ErrLeaseExist) {
 		return nil, err
 	}
-	id, ttl := store.LeaseID(request.ID), time.Duration(request.TTL)*time.Second
+	id := store.LeaseID(request.ID)
+	ttl = time.Duration(request.TTL) * time.Second
 	if time.Since(asked) > ttl/4 { // an election has used up too much of it
 		return c.Resume(ctx, id)
 	}

@@ -5,7 +5,8 @@ import "testing"
 // Voters of all versions must read the same owner from an ID.
 func TestLeaseIDNamesItsOwner(t *testing.T) {
 	const owner, checksum = "123456789", 0xcbf43926
-	if id := NewLeaseID(owner); id>>40 != checksum>>9 || !OwnsLease(owner, id) || OwnsLease("other", id) || id == NewLeaseID(owner) {
+	id := NewLeaseID(owner)
+	if id>>40 != checksum>>9 || !OwnsLease(owner, id) || OwnsLease("other", id) || id == NewLeaseID(owner) {
 		t.Errorf("got the ID %x", id)
 	}
 }

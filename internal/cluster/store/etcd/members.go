@@ -85,7 +85,8 @@ func (c *Client) Snapshot(ctx context.Context, w io.Writer) error {
 	stream, err := pb.NewMaintenanceClient(from.conn).Snapshot(ctx, &pb.SnapshotRequest{})
 	for err == nil {
 		var part *pb.SnapshotResponse
-		if part, err = stream.Recv(); errors.Is(err, io.EOF) {
+		part, err = stream.Recv()
+		if errors.Is(err, io.EOF) {
 			return nil
 		}
 		if err == nil {

@@ -188,7 +188,8 @@ func transient(err error) bool {
 }
 
 func translate(err error) error {
-	if err = rpctypes.Error(err); errors.Is(err, rpctypes.ErrLeaseNotFound) {
+	err = rpctypes.Error(err)
+	if errors.Is(err, rpctypes.ErrLeaseNotFound) {
 		return store.ErrLeaseLost
 	}
 	if status.Code(err) == codes.PermissionDenied {

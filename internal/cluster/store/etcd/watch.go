@@ -104,7 +104,8 @@ func (c *Client) stream(ctx context.Context, keys *pb.RangeRequest, publish func
 			switch {
 			case !open || r.GetCanceled():
 				if s.At.IsZero() { // the watch was refused: a read says why, or stands in for it
-					if s, err = c.list(ctx, keys); err == nil {
+					s, err = c.list(ctx, keys)
+					if err == nil {
 						publish(s)
 						_ = sleep.For(ctx, hedgeDelay)
 					}
@@ -155,7 +156,8 @@ func (c *Client) apply(s store.State, events []*mvccpb.Event) store.State {
 		if v.Version <= known {
 			continue
 		}
-		s.Version, s.At = v.Version, time.Now()
+		s.Version = v.Version
+		s.At = time.Now()
 		i, found := slices.BinarySearchFunc(s.Values, v.Key, func(v store.Value, key string) int { return strings.Compare(v.Key, key) })
 		if found {
 			s.Values = slices.Delete(s.Values, i, i+1)

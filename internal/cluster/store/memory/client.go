@@ -70,7 +70,8 @@ func (c *Client) Watch(ctx context.Context, prefix string) iter.Seq[store.State]
 			if err != nil {
 				state, state.Err = last, err
 			}
-			if news := first || (err == nil) != (last.Err == nil) || !slices.EqualFunc(state.Values, last.Values, sameValue); news && !yield(state) {
+			news := first || (err == nil) != (last.Err == nil) || !slices.EqualFunc(state.Values, last.Values, sameValue)
+			if news && !yield(state) {
 				return
 			}
 			last = state

@@ -70,7 +70,8 @@ func transactions(t *testing.T, s store.Store) {
 	if got := text(after); got != "txn/a=2 txn/b=3" {
 		t.Errorf("after the transaction: %s", got)
 	}
-	if v := must(s.Get(ctx, "txn/a"))(t); v.Created != first || v.Version != after.Version || v.Version <= first {
+	v := must(s.Get(ctx, "txn/a"))(t)
+	if v.Created != first || v.Version != after.Version || v.Version <= first {
 		t.Errorf("got %+v, want it created at %d and changed at %d", v, first, after.Version)
 	}
 	want(t, "deleting an old version", store.Delete(ctx, s, "txn/a", first), store.ErrChanged)
@@ -95,7 +96,8 @@ func watch(t *testing.T, s store.Store) {
 			t.Fatalf("got %q, %v; want %q", got, state.Err, steps[0].want)
 		}
 		must(s.Commit(t.Context(), steps[0].next))(t)
-		if steps = steps[1:]; len(steps) == 0 {
+		steps = steps[1:]
+		if len(steps) == 0 {
 			return
 		}
 	}
@@ -103,7 +105,8 @@ func watch(t *testing.T, s store.Store) {
 }
 
 func leases(t *testing.T, s store.Store) {
-	ctx, l := t.Context(), grant(t, s)
+	ctx := t.Context()
+	l := grant(t, s)
 	put := store.Txn{Put: map[string][]byte{"lease/a": nil}, Lease: l.ID()}
 	version := must(s.Commit(ctx, put))(t).Version
 	want(t, "revoking", l.Revoke(ctx), nil)
@@ -139,14 +142,16 @@ func queue(t *testing.T, s store.Store) {
 	ctx := t.Context()
 	must(store.Hold(ctx, s, grant(t, s), "queue/a/b", store.HoldOptions{}))(t) // another name with the same prefix
 	contend := func(ctx context.Context, data string, shared bool) <-chan *store.Held {
-		result, l := make(chan *store.Held, 1), grant(t, s)
+		result := make(chan *store.Held, 1)
+		l := grant(t, s)
 		go func() {
 			h, _ := store.Hold(ctx, s, l, "queue/a", store.HoldOptions{Data: []byte(data), Shared: shared})
 			result <- h
 		}()
 		return result
 	}
-	r, q := <-contend(ctx, "r", true), <-contend(ctx, "q", true)
+	r := <-contend(ctx, "r", true)
+	q := <-contend(ctx, "q", true)
 	w := contend(ctx, "W", false)
 	awaitQueue(t, s, "rqW.")
 	impatient, giveUp := context.WithCancel(ctx)
@@ -185,7 +190,8 @@ func exclusion(t *testing.T, s store.Store) {
 		if err != nil {
 			return err
 		}
-		others, before := inside.Add(1)-1, lastToken.Swap(h.Token)
+		others := inside.Add(1) - 1
+		before := lastToken.Swap(h.Token)
 		_, err = s.Commit(t.Context(), store.Txn{If: map[string]store.Version{h.Key: h.Version}})
 		inside.Add(-1)
 		if others > 0 || before >= h.Token {
@@ -208,7 +214,9 @@ func exclusion(t *testing.T, s store.Store) {
 }
 
 func resume(t *testing.T, s store.Store) {
-	ctx, l, me := t.Context(), grant(t, s), store.HoldOptions{ID: "me", NoWait: true}
+	ctx := t.Context()
+	l := grant(t, s)
+	me := store.HoldOptions{ID: "me", NoWait: true}
 	before := must(store.Hold(ctx, s, l, "resume", me))(t)
 	l.Detach()
 	<-before.Lost()

@@ -44,7 +44,8 @@ func (s *Server) serve(conn net.Conn) {
 // begin runs the hook for dn, and returns the entries from before that.
 func (s *Server) begin(dn string) (_ map[string]Entry, code uint16) {
 	s.mu.Lock()
-	entries, hook := maps.Clone(s.entries), s.hooks[dn]
+	entries := maps.Clone(s.entries)
+	hook := s.hooks[dn]
 	s.mu.Unlock()
 	if hook != nil {
 		code = hook()
@@ -65,7 +66,9 @@ func (s *Server) bind(c *session, dn, password string) uint16 {
 }
 
 func (s *Server) search(c *session, request *ber.Packet) uint16 {
-	base, scope, room := field(request, 0), request.Children[1].Value.(int64), request.Children[3].Value.(int64)
+	base := field(request, 0)
+	scope := request.Children[1].Value.(int64)
+	room := request.Children[3].Value.(int64)
 	entries, code := s.begin(base)
 	if code != 0 {
 		return code
@@ -79,7 +82,8 @@ func (s *Server) search(c *session, request *ber.Packet) uint16 {
 		if !inScope || !e.matches(request.Children[6]) {
 			continue
 		}
-		if room--; room < 0 {
+		room--
+		if room < 0 {
 			return ldap.LDAPResultSizeLimitExceeded
 		}
 		c.send(ldap.ApplicationSearchResultEntry, text(dn), e.encode(request.Children[7].Children))

@@ -96,7 +96,8 @@ func (s *Server) Settings(more ...string) string {
 func (s *Server) Set(dn string, e Entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.entries[dn] = e; e == nil {
+	s.entries[dn] = e
+	if e == nil {
 		delete(s.entries, dn)
 	}
 }

@@ -74,7 +74,10 @@ func (c *Check) publish(change func(*status.ClientCheck)) {
 func (c *Check) Suspend() {
 	clear(c.tally.failures)
 	c.tally.passed = time.Time{}
-	c.publish(func(s *status.ClientCheck) { s.Rounds, s.Unsent = 0, "" })
+	c.publish(func(s *status.ClientCheck) {
+		s.Rounds = 0
+		s.Unsent = ""
+	})
 }
 
 // Learn notes the routers that have worked for another director. After a failover, a router that still sends the
@@ -92,7 +95,10 @@ func (c *Check) Round(ctx context.Context, s *Site) {
 	r := &round{Check: c, Site: s, settled: map[netip.Addr]bool{}}
 	c.tally.keep(s, c.began.Add(c.delay-max(forgetAfter, 3*c.delay))) // a slow round must not outlast its own failures
 	c.began = time.Now()
-	c.publish(func(out *status.ClientCheck) { out.Servers, out.Mode = len(s.Servers), s.Mode })
+	c.publish(func(out *status.ClientCheck) {
+		out.Servers = len(s.Servers)
+		out.Mode = s.Mode
+	})
 	untried := r.run(ctx)
 	if !r.counted || !s.Brief { // last, so that their timeouts delay no finding
 		r.tryRouters(ctx, untried)
@@ -101,7 +107,9 @@ func (c *Check) Round(ctx context.Context, s *Site) {
 		return
 	}
 	c.publish(func(out *status.ClientCheck) {
-		if out.Rounds, out.Unsent = out.Rounds+1, ""; !r.counted && len(s.Servers) > 0 {
+		out.Rounds = out.Rounds + 1
+		out.Unsent = ""
+		if !r.counted && len(s.Servers) > 0 {
 			out.Unsent = excuse(s.Senders, out.Ways)
 		}
 	})

@@ -52,10 +52,12 @@ func TestFaults(t *testing.T) {
 				t.Errorf("%s: got %q and %+v, want %q and %q", name, m.failures(), s, row.want, row.unsent)
 			}
 			m.fault = healthy
-			if m.rounds(1); m.failures() != "" {
+			m.rounds(1)
+			if m.failures() != "" {
 				t.Errorf("%s: %q outlasts the fault", name, m.failures())
 			}
-			if m.rounds(7); len(row.senders) > 0 && (m.Status().Unsent != "" || time.Since(m.Status().Passed) > delay) {
+			m.rounds(7)
+			if len(row.senders) > 0 && (m.Status().Unsent != "" || time.Since(m.Status().Passed) > delay) {
 				t.Errorf("%s: no request passes afterwards: %+v", name, m.Status())
 			}
 		})
@@ -67,12 +69,14 @@ func TestSpeed(t *testing.T) {
 	late := 0
 	for seed := range uint64(200) {
 		synctest.Test(t, func(t *testing.T) {
-			m, random := newModel(t, 1, 3), rand.New(rand.NewPCG(seed, 0))
+			m := newModel(t, 1, 3)
+			random := rand.New(rand.NewPCG(seed, 0))
 			m.choose = func() int { return 1 + random.IntN(3) }
 			m.rounds(3)
 			m.fault = when(checker.Stalled, toSecond)
 			go m.Round(t.Context(), &m.Site)
-			if _ = sleep.For(t.Context(), 20*time.Second-delay-time.Millisecond); m.failures() == "" {
+			_ = sleep.For(t.Context(), 20*time.Second-delay-time.Millisecond)
+			if m.failures() == "" {
 				late++
 			}
 		})
@@ -109,13 +113,16 @@ func TestCost(t *testing.T) {
 		change  func(*model)
 		pages   int
 	}{
-		"a director":       {[]int{9, 1, 2, 3}, func(*model) {}, 3},
-		"real servers":     {[]int{2, 3}, func(*model) {}, 3},
-		"no table":         {[]int{9}, func(m *model) { m.blind = true }, 3},
-		"five servers":     {[]int{9}, func(m *model) { m.Servers = append(m.Servers, server(4), server(5)) }, 3},
-		"one server":       {[]int{9}, func(m *model) { m.Servers = m.Servers[:1] }, 1},
-		"no server":        {[]int{9}, func(m *model) { m.Servers = nil }, 0},
-		"persistence":      {[]int{5, 6, 7, 8, 9}, func(m *model) { m.Sticky, m.choose = true, func() int { return 1 } }, 6},
+		"a director":   {[]int{9, 1, 2, 3}, func(*model) {}, 3},
+		"real servers": {[]int{2, 3}, func(*model) {}, 3},
+		"no table":     {[]int{9}, func(m *model) { m.blind = true }, 3},
+		"five servers": {[]int{9}, func(m *model) { m.Servers = append(m.Servers, server(4), server(5)) }, 3},
+		"one server":   {[]int{9}, func(m *model) { m.Servers = m.Servers[:1] }, 1},
+		"no server":    {[]int{9}, func(m *model) { m.Servers = nil }, 0},
+		"persistence": {[]int{5, 6, 7, 8, 9}, func(m *model) {
+			m.Sticky = true
+			m.choose = func() int { return 1 }
+		}, 6},
 		"all pages broken": {[]int{9}, func(m *model) { m.fault = when(checker.WrongStatus, always) }, 6},
 	} {
 		synctest.Test(t, func(t *testing.T) {
@@ -123,7 +130,8 @@ func TestCost(t *testing.T) {
 			row.change(m)
 			m.rounds(3)
 			m.pages = 0
-			if m.rounds(10); m.pages > 10*row.pages || m.pages <= 10*(row.pages-1) || m.Status().Rounds != 13 || m.Status().Unsent != "" {
+			m.rounds(10)
+			if m.pages > 10*row.pages || m.pages <= 10*(row.pages-1) || m.Status().Rounds != 13 || m.Status().Unsent != "" {
 				t.Errorf("%s: %d pages in ten rounds, want %d each: %+v", name, m.pages, row.pages, m.Status())
 			}
 		})
@@ -141,10 +149,12 @@ func TestFailuresEnd(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			m := newModel(t, 9)
 			m.fault = when(checker.WrongStatus, toSecond)
-			if m.rounds(2); m.failures() == "" {
+			m.rounds(2)
+			if m.failures() == "" {
 				t.Fatal("nothing fails")
 			}
-			if change(m); m.failures() != "" {
+			change(m)
+			if m.failures() != "" {
 				t.Errorf("%s: %q stays", name, m.failures())
 			}
 		})
@@ -154,8 +164,10 @@ func TestFailuresEnd(t *testing.T) {
 func TestWithoutTheTable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newModel(t, 9)
-		m.blind, m.fault = true, when(checker.WrongStatus, toSecond)
-		if m.rounds(1); m.failures() != "m9 status;" {
+		m.blind = true
+		m.fault = when(checker.WrongStatus, toSecond)
+		m.rounds(1)
+		if m.failures() != "m9 status;" {
 			t.Errorf("got %q", m.failures())
 		}
 	})
@@ -167,7 +179,8 @@ func TestRouterAfterFailover(t *testing.T) {
 			m := newModel(t, 9)
 			m.Learn(&status.ClientCheck{Ways: []status.RequestWay{{Router: router, Worked: worked}}})
 			m.fault = when(lost, routed)
-			if m.rounds(1); m.failures() != want {
+			m.rounds(1)
+			if m.failures() != want {
 				t.Errorf("got %q, want %q", m.failures(), want)
 			}
 		})
@@ -178,12 +191,15 @@ func TestWhatIsNoSuccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newModel(t, 1)
 		m.Servers = m.Servers[:1]
-		if m.rounds(2); !m.Status().Passed.IsZero() || !strings.Contains(m.Status().Unsent, "back to this real server") {
+		m.rounds(2)
+		if !m.Status().Passed.IsZero() || !strings.Contains(m.Status().Unsent, "back to this real server") {
 			t.Errorf("a server's request to itself: %+v", m.Status())
 		}
 		m = newModel(t, 9)
-		m.Brief, m.fault = true, when(checker.NoSYNACK, toSecond)
-		if m.rounds(1); len(m.Status().Unreached) != 1 || m.Status().Unreached[0] != server(2) || len(m.Status().Ways) != 1 {
+		m.Brief = true
+		m.fault = when(checker.NoSYNACK, toSecond)
+		m.rounds(1)
+		if len(m.Status().Unreached) != 1 || m.Status().Unreached[0] != server(2) || len(m.Status().Ways) != 1 {
 			t.Errorf("a server that never answers: %+v", m.Status())
 		}
 	})
@@ -191,22 +207,28 @@ func TestWhatIsNoSuccess(t *testing.T) {
 
 func TestTrialsOfRoutersAreLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m, tried := newModel(t, 9), false
-		m.Mode, m.Trials = "dr", make(chan struct{}, 1)
+		m := newModel(t, 9)
+		tried := false
+		m.Mode = "dr"
+		m.Trials = make(chan struct{}, 1)
 		m.fault = func(t trip) checker.Stage { tried = tried || t.byRouter; return "" }
 		m.Trials <- struct{}{}
-		if m.rounds(1); tried {
+		m.rounds(1)
+		if tried {
 			t.Error("the router was tried out of turn")
 		}
 		<-m.Trials
-		if m.rounds(1); !tried || len(m.Trials) != 0 || m.Status().Mode != "dr" || m.Status().Timeout != 3 {
+		m.rounds(1)
+		if !tried || len(m.Trials) != 0 || m.Status().Mode != "dr" || m.Status().Timeout != 3 {
 			t.Errorf("tried: %v, trials: %d, status: %+v", tried, len(m.Trials), m.Status())
 		}
 		only := newModel(t, 9)
-		only.Trials, only.fault = m.Trials, when(checker.NotSent, func(t trip) bool { return !t.byRouter })
+		only.Trials = m.Trials
+		only.fault = when(checker.NotSent, func(t trip) bool { return !t.byRouter })
 		only.Trials <- struct{}{}
 		time.AfterFunc(delay-time.Second, func() { <-only.Trials })
-		if only.rounds(1); only.Status().Passed.IsZero() {
+		only.rounds(1)
+		if only.Status().Passed.IsZero() {
 			t.Errorf("a round without another way must wait longer: %+v", only.Status())
 		}
 	})
@@ -219,7 +241,8 @@ func TestLateRoundKeepsItsFailures(t *testing.T) {
 		m.rounds(1)
 		since := m.Status().Failures[0].Since
 		_ = sleep.For(t.Context(), 2*forgetAfter)
-		if m.rounds(1); !m.Status().Failures[0].Since.Equal(since) {
+		m.rounds(1)
+		if !m.Status().Failures[0].Since.Equal(since) {
 			t.Errorf("the failure began anew: %+v", m.Status().Failures)
 		}
 	})

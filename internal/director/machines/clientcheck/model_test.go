@@ -77,10 +77,12 @@ func (m *model) send(from int, q *request.Request) (r request.Result) {
 	if m.choose != nil {
 		to = m.choose()
 	}
-	if r.From = netip.AddrPortFrom(server(from), uint16(m.sent)); q.ByRouter {
+	r.From = netip.AddrPortFrom(server(from), uint16(m.sent))
+	if q.ByRouter {
 		r.Router = router
 	}
-	switch r.Stage = m.fault(trip{from, to, q.ByRouter}); r.Stage {
+	r.Stage = m.fault(trip{from, to, q.ByRouter})
+	switch r.Stage {
 	case checker.NotSent:
 		return request.NotSent("too old")
 	case lost:
@@ -93,7 +95,8 @@ func (m *model) send(from int, q *request.Request) (r request.Result) {
 	}
 	m.turn++
 	m.table[r.From] = server(to)
-	if r.AtHome = from == to && q.AtHome; from == to && !q.AtHome {
+	r.AtHome = from == to && q.AtHome
+	if from == to && !q.AtHome {
 		r.Stage = checker.Looped
 	} else {
 		m.pages++

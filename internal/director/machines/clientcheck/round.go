@@ -36,18 +36,21 @@ func (r *round) run(ctx context.Context) (untried []*Sender) {
 	asked, used := 0, 0
 	for i := range r.Senders {
 		m := &r.Senders[i]
-		routed, straight := r.tally.way(way{m.Name, true}), way{m.Name, false}
+		routed := r.tally.way(way{m.Name, true})
+		straight := way{m.Name, false}
 		spare := used >= mostSenders || asked >= mostAsked
 		if (spare || r.missing(m, nil) == 0) && len(r.tally.failing(straight))+len(r.tally.failing(way{m.Name, true})) == 0 {
 			continue
 		}
 		first := routed.Worked || len(r.tally.failing(way{m.Name, true})) > 0
 		sent := first && r.walk(ctx, m, true, 0)
-		if sent = r.walk(ctx, m, false, 0) || sent; sent {
+		sent = r.walk(ctx, m, false, 0) || sent
+		if sent {
 			used++
 		}
 		if !time.Now().Before(routed.retryAt) {
-			if asked++; !first {
+			asked++
+			if !first {
 				untried = append(untried, m)
 			}
 		}
@@ -101,8 +104,11 @@ func (r *round) alone(m *Sender) bool {
 // walk sends requests one way, in batches, until they have reached the servers that are missing and those that have
 // failed. It sends at least the given number, and reports whether any left the sender.
 func (r *round) walk(ctx context.Context, m *Sender, byRouter bool, least int) (sent bool) {
-	w, began := way{m.Name, byRouter}, time.Now()
-	state, visited, counted := r.tally.way(w), map[netip.Addr]bool{}, false
+	w := way{m.Name, byRouter}
+	began := time.Now()
+	state := r.tally.way(w)
+	visited := map[netip.Addr]bool{}
+	counted := false
 	if began.Before(state.retryAt) {
 		return false
 	}
@@ -121,7 +127,9 @@ func (r *round) walk(ctx context.Context, m *Sender, byRouter bool, least int) (
 		arrived := false
 		for _, o := range r.batch(ctx, m, byRouter, n) {
 			counts := r.take(&o)
-			sent, counted, visited[o.server] = sent || o.Stage != checker.NotSent, counted || counts, true
+			sent = sent || o.Stage != checker.NotSent
+			counted = counted || counts
+			visited[o.server] = true
 			if o.Stage == checker.Looped && least == 1 { // the next one goes to another server
 				least++
 			}
@@ -147,7 +155,8 @@ func (r *round) walk(ctx context.Context, m *Sender, byRouter bool, least int) (
 func (r *round) repeats(w way, began time.Time) (n int, due time.Time) {
 	for _, f := range r.tally.failing(w) {
 		if !f.confirmed() {
-			n, due = 2*min(goal, len(r.Servers)), f.Since.Add(confirmAfter)
+			n = 2 * min(goal, len(r.Servers))
+			due = f.Since.Add(confirmAfter)
 		} else if f.last.Before(began) {
 			n = max(n, min(goal, len(r.Servers)))
 		}
@@ -171,8 +180,10 @@ func (r *round) take(o *outcome) bool {
 // batch sends n requests at once, and looks up their servers. It returns nothing if ctx has ended.
 func (r *round) batch(ctx context.Context, m *Sender, byRouter bool, n int) []outcome {
 	q := r.request
-	q.ByRouter, q.AtHome = byRouter, r.Sticky || r.alone(m)
-	outcomes, clients := make([]outcome, n), make([]netip.AddrPort, n)
+	q.ByRouter = byRouter
+	q.AtHome = r.Sticky || r.alone(m)
+	outcomes := make([]outcome, n)
+	clients := make([]netip.AddrPort, n)
 	var group sync.WaitGroup
 	for i := range outcomes {
 		outcomes[i] = outcome{target: target{way: way{m.Name, byRouter}}, began: time.Now()}
@@ -181,7 +192,8 @@ func (r *round) batch(ctx context.Context, m *Sender, byRouter bool, n int) []ou
 			clients[i] = outcomes[i].From
 		})
 	}
-	if group.Wait(); ctx.Err() != nil {
+	group.Wait()
+	if ctx.Err() != nil {
 		return nil
 	}
 	servers := r.Find(q.To, clients)
@@ -190,7 +202,8 @@ func (r *round) batch(ctx context.Context, m *Sender, byRouter bool, n int) []ou
 		o.server = servers[o.From]
 		unseen := servers != nil && !r.Shared && !o.server.IsValid()
 		if unseen && (o.Stage == checker.Looped || o.AtHome) { // the router takes the sender for the director
-			o.Progress, o.AtHome = checker.Progress{Stage: checker.NoSYNACK}, false
+			o.Progress = checker.Progress{Stage: checker.NoSYNACK}
+			o.AtHome = false
 		}
 		o.lost = unseen && (o.Stage == checker.NoSYNACK || o.Stage == checker.SYNRefused)
 	}

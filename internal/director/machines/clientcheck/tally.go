@@ -86,12 +86,15 @@ func (t *tally) note(o *outcome) bool {
 		w.Unsent = o.Reason
 		return false
 	}
-	if w.Router = o.Router; o.Stage.Responded() && !o.AtHome {
+	w.Router = o.Router
+	if o.Stage.Responded() && !o.AtHome {
 		pair := target{way{sender: o.sender}, o.server}
-		w.Worked, t.answered[pair] = true, true
+		w.Worked = true
+		t.answered[pair] = true
 		delete(t.ignored, pair)
 	}
-	if w.Unsent = t.doubt(o); o.Stage == checker.Passed {
+	w.Unsent = t.doubt(o)
+	if o.Stage == checker.Passed {
 		t.pass(o)
 	} else if w.Unsent == "" {
 		t.fail(o)
@@ -101,7 +104,8 @@ func (t *tally) note(o *outcome) bool {
 
 // doubt returns why an outcome says nothing about clients, or "".
 func (t *tally) doubt(o *outcome) string {
-	pair, w := target{way{sender: o.sender}, o.server}, t.ways[o.way]
+	pair := target{way{sender: o.sender}, o.server}
+	w := t.ways[o.way]
 	opened := o.Stage != checker.NoSYNACK && o.Stage != checker.SYNRefused
 	switch {
 	case o.Stage == checker.Looped || o.AtHome && o.Stage == checker.Passed:
@@ -136,14 +140,16 @@ func (t *tally) hasWorked(sender string) bool {
 
 func (t *tally) pass(o *outcome) {
 	if !o.AtHome {
-		t.passed, t.ways[o.way].Passed = o.began, o.began
+		t.passed = o.began
+		t.ways[o.way].Passed = o.began
 	}
 	for at, f := range t.failures {
 		switch {
 		case o.server.IsValid() && at.server == o.server && (at.way == o.way || f.Stage.Responded()):
 			delete(t.failures, at)
 		case at.way == o.way && !at.server.IsValid():
-			if f.passes++; o.server.IsValid() || f.passes >= blindPasses {
+			f.passes++
+			if o.server.IsValid() || f.passes >= blindPasses {
 				delete(t.failures, at)
 			}
 		}
@@ -156,9 +162,14 @@ func (t *tally) fail(o *outcome) {
 		f = &failure{RequestFailure: status.RequestFailure{From: o.sender, Server: o.server, Since: o.began}}
 		t.failures[o.target] = f
 	}
-	f.Router, f.Progress, f.Lost, f.last, f.passes = o.Router, o.Progress, o.lost, o.began, 0
+	f.Router = o.Router
+	f.Progress = o.Progress
+	f.Lost = o.lost
+	f.last = o.began
+	f.passes = 0
 	f.Count++
-	if before := (target{way: o.way}); o.server.IsValid() && t.failures[before] != nil && t.failures[before].Lost {
+	before := (target{way: o.way})
+	if o.server.IsValid() && t.failures[before] != nil && t.failures[before].Lost {
 		delete(t.failures, before) // requests arrive again
 	}
 }
@@ -196,7 +207,9 @@ func (t *tally) unreached() []netip.Addr {
 }
 
 func (t *tally) fill(c *status.ClientCheck) {
-	c.Passed, c.Ways, c.Failures = t.passed, []status.RequestWay{}, nil
+	c.Passed = t.passed
+	c.Ways = []status.RequestWay{}
+	c.Failures = nil
 	for _, w := range t.ways {
 		if w.Worked || w.Unsent != "" {
 			c.Ways = append(c.Ways, w.RequestWay)

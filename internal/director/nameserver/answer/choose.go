@@ -78,7 +78,8 @@ func (z *Zone) choose(n *zoneconf.ZoneName, family int, client netip.Prefix, r *
 	}
 	if n.ByNetwork {
 		var near Sites
-		if near, scope = z.networks.match(client, sites); near != 0 {
+		near, scope = z.networks.match(client, sites)
+		if near != 0 {
 			return near, scope
 		}
 	}
@@ -110,7 +111,8 @@ func byWeight(n *zoneconf.ZoneName, among Sites, random uint32) Sites {
 		if !among.Has(s.Site) {
 			continue
 		}
-		if lot -= s.Weight; lot < 0 {
+		lot -= s.Weight
+		if lot < 0 {
 			return only(s.Site)
 		}
 	}

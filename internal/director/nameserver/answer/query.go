@@ -63,7 +63,8 @@ func (q *query) parse(msg []byte) bool {
 	if q.flags&flagResponse != 0 || questions > 1 || questions == 1 && !q.readQuestion(msg) {
 		return false
 	}
-	at, additional := headerSize+len(q.question), int(be.Uint16(msg[10:]))
+	at := headerSize + len(q.question)
+	additional := int(be.Uint16(msg[10:]))
 	for left := int(be.Uint16(msg[6:])) + int(be.Uint16(msg[8:])) + additional; left > 0; left-- {
 		fixed, _ := nameEnd(msg, at)
 		if fixed < 0 || fixed+10 > len(msg) {
@@ -87,7 +88,9 @@ func (q *query) readQuestion(msg []byte) bool {
 	if end < 0 || compressed || end+4 > len(msg) {
 		return false
 	}
-	q.question, q.qtype, q.class = msg[headerSize:end+4], be.Uint16(msg[end:]), be.Uint16(msg[end+2:])
+	q.question = msg[headerSize : end+4]
+	q.qtype = be.Uint16(msg[end:])
+	q.class = be.Uint16(msg[end+2:])
 	return true
 }
 
@@ -108,7 +111,9 @@ func nameEnd(msg []byte, start int) (end int, compressed bool) {
 
 // readOPT reads an OPT record from its type on.
 func (q *query) readOPT(record []byte) {
-	q.edns, q.size, q.version = true, int(be.Uint16(record[2:])), record[5]
+	q.edns = true
+	q.size = int(be.Uint16(record[2:]))
+	q.version = record[5]
 	q.dnssecOK = be.Uint16(record[6:])&flagDNSSECOK != 0
 	for options := record[10:]; len(options) > 0 && q.version == 0; {
 		if len(options) < 4 || 4+int(be.Uint16(options[2:])) > len(options) {
@@ -130,7 +135,8 @@ func (q *query) readSubnet(data []byte) bool {
 	}
 	var bytes [16]byte
 	copy(bytes[:], data[4:])
-	switch bits := int(data[2]); be.Uint16(data) {
+	bits := int(data[2])
+	switch be.Uint16(data) {
 	case 1:
 		q.subnet = netip.PrefixFrom(netip.AddrFrom4([4]byte(bytes[:4])), bits)
 	case 2:

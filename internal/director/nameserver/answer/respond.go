@@ -57,7 +57,8 @@ func (z *Zone) Respond(buffer []byte, r *Request) ([]byte, Outcome) {
 	if !q.parse(r.Message) {
 		return nil, Malformed
 	}
-	found, apex := (*node)(nil), -1
+	found := (*node)(nil)
+	apex := -1
 	if q.question != nil {
 		found, apex = z.find(q.name())
 	}
@@ -108,7 +109,8 @@ func (z *Zone) fill(out *response, q *query, r *Request, found *node, apex int) 
 	case found == nil:
 		out.code = codeNoName
 	case apex == 0 && (q.qtype == typeSOA || q.qtype == typeANY):
-		out.wire, out.answers = append(be.AppendUint16(out.wire, toQuestion), z.soa...), 1
+		out.wire = append(be.AppendUint16(out.wire, toQuestion), z.soa...)
+		out.answers = 1
 	case apex == 0 && q.qtype == typeNS:
 		out.add(z.ns)
 	case q.qtype == typeA:
@@ -116,7 +118,8 @@ func (z *Zone) fill(out *response, q *query, r *Request, found *node, apex int) 
 	case q.qtype == typeAAAA:
 		z.addAddresses(out, q, r, found, ipv6)
 	case q.qtype == typeANY: // one set of records is enough: RFC 8482, Section 4.1
-		if z.addAddresses(out, q, r, found, ipv4); out.answers == 0 {
+		z.addAddresses(out, q, r, found, ipv4)
+		if out.answers == 0 {
 			z.addAddresses(out, q, r, found, ipv6)
 		}
 	}
@@ -124,7 +127,8 @@ func (z *Zone) fill(out *response, q *query, r *Request, found *node, apex int) 
 		return Answered
 	}
 	// Resolvers cache an empty answer only if it has the SOA record (RFC 2308, Section 5).
-	out.wire, out.authority = append(be.AppendUint16(out.wire, uint16(toQuestion+apex)), z.soa...), 1
+	out.wire = append(be.AppendUint16(out.wire, uint16(toQuestion+apex)), z.soa...)
+	out.authority = 1
 	if found == nil {
 		return NoName
 	}

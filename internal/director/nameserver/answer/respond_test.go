@@ -104,7 +104,8 @@ func rawSubnet(data ...byte) change {
 func summary(t *testing.T, r *Request, wire []byte) string {
 	t.Helper()
 	var m dns.Msg
-	if err := m.Unpack(wire); err != nil || !m.Response || m.RecursionAvailable || m.Id != be.Uint16(r.Message) {
+	err := m.Unpack(wire)
+	if err != nil || !m.Response || m.RecursionAvailable || m.Id != be.Uint16(r.Message) {
 		t.Fatalf("%v in %v", err, &m)
 	}
 	words := []string{dns.RcodeToString[m.Rcode]}
@@ -115,10 +116,12 @@ func summary(t *testing.T, r *Request, wire []byte) string {
 		words = append(words, "tc")
 	}
 	if len(m.Answer) > 9 {
-		words, m.Answer = append(words, fmt.Sprint(len(m.Answer), " records")), nil
+		words = append(words, fmt.Sprint(len(m.Answer), " records"))
+		m.Answer = nil
 	}
 	for _, record := range m.Answer {
-		if words = append(words, strings.TrimPrefix(record.String(), record.Header().String())); record.Header().Name != m.Question[0].Name {
+		words = append(words, strings.TrimPrefix(record.String(), record.Header().String()))
+		if record.Header().Name != m.Question[0].Name {
 			t.Errorf("%v answers %v", record, m.Question)
 		}
 	}
@@ -231,7 +234,8 @@ func TestAnswersAreWhatClientsGet(t *testing.T) {
 	z := New(c)
 	for _, n := range c.Names {
 		for up := range large {
-			r, got := &Request{Health: Health{Up: up}}, Sites(0)
+			r := &Request{Health: Health{Up: up}}
+			got := Sites(0)
 			for _, client := range parseAll(netip.MustParsePrefix, "198.51.100.1/32 198.51.100.129/32 192.0.2.9/32") {
 				for r.Random = range uint32(6) {
 					four, _ := z.choose(n, ipv4, client, r)
@@ -256,7 +260,8 @@ func TestScope(t *testing.T) {
 	for _, client := range all {
 		site, scope := trie.match(client, everywhere)
 		for _, other := range all {
-			if got, _ := trie.match(other, everywhere); got != site && netip.PrefixFrom(client.Addr(), scope).Contains(other.Addr()) {
+			got, _ := trie.match(other, everywhere)
+			if got != site && netip.PrefixFrom(client.Addr(), scope).Contains(other.Addr()) {
 				t.Fatalf("%v has scope %d, but %v gets another site", client, scope, other)
 			}
 		}
@@ -264,12 +269,14 @@ func TestScope(t *testing.T) {
 }
 
 func TestRateLimit(t *testing.T) {
-	z, limiter := New(testZone()), NewLimiter(10)
+	z := New(testZone())
+	limiter := NewLimiter(10)
 	limited := func(_ *dns.Msg, r *Request) { r.Limiter = limiter }
 	flood := func(r *Request) (got [Outcomes]int) {
 		for r.Random = range uint32(30) {
 			wire, outcome := z.Respond(nil, r)
-			if got[outcome]++; outcome == Slipped && (len(wire) > len(r.Message) || summary(t, r, wire) != "NOERROR aa tc") {
+			got[outcome]++
+			if outcome == Slipped && (len(wire) > len(r.Message) || summary(t, r, wire) != "NOERROR aa tc") {
 				t.Errorf("a query of %d bytes slips with %d: %s", len(r.Message), len(wire), summary(t, r, wire))
 			}
 		}
@@ -297,7 +304,8 @@ func TestRateLimit(t *testing.T) {
 }
 
 func TestMalformedGetsNothing(t *testing.T) {
-	z, good := New(testZone()), request(t, "near A", subnet("198.51.100.0/24")).Message
+	z := New(testZone())
+	good := request(t, "near A", subnet("198.51.100.0/24")).Message
 	set := func(at int, to byte) []byte { return slices.Replace(slices.Clone(good), at, at+1, to) }
 	long := slices.Concat(good[:10], []byte{0, 0}, slices.Repeat([]byte{1, 'a'}, 128), []byte{0, 0, 1, 0, 1})
 	bad := [][]byte{set(2, 0x80), set(5, 0), set(5, 2), set(6, 0xff), set(headerSize, 0xc0), set(headerSize, 64), long}
@@ -312,7 +320,8 @@ func TestMalformedGetsNothing(t *testing.T) {
 }
 
 func TestNoAllocation(t *testing.T) {
-	z, buffer := New(testZone()), make([]byte, 0, ednsSize)
+	z := New(testZone())
+	buffer := make([]byte, 0, ednsSize)
 	for _, r := range []*Request{request(t, "near A", subnet("198.51.100.0/24")), request(t, strings.Repeat("x", 60)+" A"), {Message: []byte("junk")}} {
 		r.Limiter = NewLimiter(5)
 		if n := testing.AllocsPerRun(10, func() { z.Respond(buffer, r) }); n > 0 {

@@ -15,16 +15,20 @@ func (out *response) add(set records) {
 
 // truncate removes all records, and finishes a response that tells the client to ask by TCP. It is no larger than the query.
 func (out *response) truncate(q *query) []byte {
-	out.wire, out.answers, out.authority = out.wire[:headerSize+len(q.question)], 0, 0
+	out.wire = out.wire[:headerSize+len(q.question)]
+	out.answers = 0
+	out.authority = 0
 	out.flags |= flagTruncated
 	return out.finish(q)
 }
 
 // finish completes the header, and returns the message. It has an OPT record if the query has one.
 func (out *response) finish(q *query) []byte {
-	wire, additional := out.wire, uint16(0)
+	wire := out.wire
+	additional := uint16(0)
 	if q.edns {
-		wire, additional = out.appendOPT(wire, q), 1
+		wire = out.appendOPT(wire, q)
+		additional = 1
 	}
 	be.PutUint16(wire[2:], out.flags|out.code&0xf)
 	be.PutUint16(wire[6:], uint16(out.answers))
@@ -43,7 +47,8 @@ func (out *response) appendOPT(wire []byte, q *query) []byte {
 	if !q.subnet.IsValid() || q.badEDNS {
 		return be.AppendUint16(wire, 0)
 	}
-	bytes, n := bytesOf(q.subnet.Addr()), (q.subnet.Bits()+7)/8
+	bytes := bytesOf(q.subnet.Addr())
+	n := (q.subnet.Bits() + 7) / 8
 	for _, field := range [...]int{8 + n, optionSubnet, 4 + n, 1 + familyOf(q.subnet.Addr())} { // lengths of record and option
 		wire = be.AppendUint16(wire, uint16(field))
 	}

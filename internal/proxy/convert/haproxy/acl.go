@@ -43,7 +43,8 @@ func (s scope) named(name string, in *section) (all choice, err error) {
 			l.Refuse("%v", err)
 			return nil, fmt.Errorf("the ACL in line %d was refused", l.Line.Line)
 		}
-		if l.Translate(); s.response && requestFetch.MatchString(l.word(2)) {
+		l.Translate()
+		if s.response && requestFetch.MatchString(l.word(2)) {
 			l.Note("in a rule for responses, HAProxy never finds it true")
 		}
 		if len(all) == 1 && len(c) == 1 && len(all[0]) == 1 && len(c[0]) == 1 && join(&all[0][0], c[0][0]) {
@@ -59,7 +60,8 @@ func join(a *model.Condition, b model.Condition) bool {
 	if a.On != b.On || a.Name != b.Name || a.IgnoreCase != b.IgnoreCase || a.Regex != b.Regex || a.Not || b.Not || (a.Patterns == nil) != (b.Patterns == nil) {
 		return false
 	}
-	a.Patterns, a.Networks = slices.Concat(a.Patterns, b.Patterns), slices.Concat(a.Networks, b.Networks)
+	a.Patterns = slices.Concat(a.Patterns, b.Patterns)
+	a.Networks = slices.Concat(a.Networks, b.Networks)
 	return true
 }
 
@@ -76,13 +78,15 @@ func (s scope) patterns(c *model.Condition, method string, words []string) (_ st
 			c.IgnoreCase = true
 		case "-n":
 		case "-m":
-			method, words = at(words, 1), words[min(1, len(words)-1):]
+			method = at(words, 1)
+			words = words[min(1, len(words)-1):]
 		case "-f":
 			more, err := readList(s.path("", at(words, 1)))
 			if err != nil {
 				return "", nil, err
 			}
-			values, words = append(values, more...), words[min(1, len(words)-1):]
+			values = append(values, more...)
+			words = words[min(1, len(words)-1):]
 		default:
 			return "", nil, fmt.Errorf("the proxy has nothing like %q", words[0])
 		}
@@ -98,7 +102,8 @@ func readList(file string) (list []string, err error) {
 	}
 	text, err := convert.ReadText(file)
 	for number, line := range input.Lines(text) {
-		if line, _, _ = strings.Cut(line, "\r"); strings.TrimSpace(line) != "" && line[0] != '#' {
+		line, _, _ = strings.Cut(line, "\r")
+		if strings.TrimSpace(line) != "" && line[0] != '#' {
 			if err := convert.CheckPasted(line, true); err != nil {
 				return nil, fmt.Errorf("%s:%d: %w", file, number, err)
 			}

@@ -31,7 +31,8 @@ const exporterService = "prometheus-exporter"
 
 // action translates the words of a rule before its condition.
 func (s scope) action(st *step, words []string) (err error) {
-	verb, args := at(words, 1), words[min(2, len(words)):]
+	verb := at(words, 1)
+	args := words[min(2, len(words)):]
 	switch words[0] {
 	case "use_backend":
 		st.backend, err = s.backend(verb)
@@ -40,7 +41,9 @@ func (s scope) action(st *step, words []string) (err error) {
 	case "monitor-uri":
 		path, _ := convert.Path(false, route.QuoteGlob(verb))
 		noQuery := model.Condition{On: model.Query, Not: true, Patterns: []string{"?*"}}
-		if st.when, st.actions.Answer = (choice{{path, noQuery}}), (&model.Answer{Status: 200}); path.Patterns == nil {
+		st.when = (choice{{path, noQuery}})
+		st.actions.Answer = (&model.Answer{Status: 200})
+		if path.Patterns == nil {
 			st.when = yes
 			return errors.New("expected a path")
 		}
@@ -72,7 +75,8 @@ func (s scope) connectionAction(st *step, verb string, args []string) error {
 		st.allow = true
 		return nil
 	case action == "reject" || action == "silent-drop":
-		if st.deny = true; s.http {
+		st.deny = true
+		if s.http {
 			st.Note("Drover answers 403 instead of closing the connection")
 		} else if action != "reject" {
 			st.Note("Drover closes the connection")
@@ -97,13 +101,15 @@ func (s scope) requestAction(st *step, verb string, args []string) (err error) {
 		if verb != "deny" {
 			st.Note("Drover answers 403 at once")
 		}
-		if st.deny = len(args) == 0; !st.deny {
+		st.deny = len(args) == 0
+		if !st.deny {
 			return s.answer(st, 403, args)
 		}
 	case "return":
 		return s.answer(st, 200, args)
 	case "use-service":
-		if st.actions.Answer = (&model.Answer{Status: 404}); at(args, 0) != exporterService {
+		st.actions.Answer = (&model.Answer{Status: 404})
+		if at(args, 0) != exporterService {
 			return errUnknown
 		}
 		st.Note("these requests get 404: Drover has metrics of its own, at the address of metrics in the proxy block")

@@ -11,7 +11,9 @@ import (
 
 func (s scope) redirect(st *step, args []string) error {
 	to, err := s.template(at(args, 1))
-	r, rest, slash := &model.Redirect{Status: 302}, s.currentURI(), false
+	r := &model.Redirect{Status: 302}
+	rest := s.currentURI()
+	slash := false
 	for i := 2; i < len(args) && err == nil; i++ {
 		switch {
 		case args[i] == "code" && has("301 302 303 307 308", at(args, i+1)):
@@ -35,7 +37,8 @@ func (s scope) redirect(st *step, args []string) error {
 		r.To = to
 	case kind == "scheme":
 		host, unknown := s.before.header("Host")
-		r.To, err = to+"://"+host+rest, cmp.Or(err, unknown)
+		r.To = to + "://" + host + rest
+		err = cmp.Or(err, unknown)
 	case to == "/":
 		r.To = rest
 	default:
@@ -53,7 +56,8 @@ func (s scope) redirect(st *step, args []string) error {
 func (s scope) answer(st *step, status int, args []string) (err error) {
 	a := &model.Answer{Status: status}
 	for st.actions.Answer = a; len(args) > 0 && err == nil; args = args[min(2, len(args)):] {
-		switch value := at(args, 1); args[0] {
+		value := at(args, 1)
+		switch args[0] {
 		case "status", "deny_status":
 			a.Status, err = number(value, 200, 599)
 		case "content-type":
@@ -63,13 +67,15 @@ func (s scope) answer(st *step, status int, args []string) (err error) {
 		case "lf-string":
 			var text model.Template
 			text, err = expandFormat(value, s.variable)
-			a.Text, a.Expand = string(text), true
+			a.Text = string(text)
+			a.Expand = true
 		case "file":
 			a.File = s.path("", value)
 		case "hdr":
 			var edits []model.HeaderEdit
 			edits, err = s.edit("add-header", []string{value, at(args, 2)})
-			st.actions.ResponseHeaders, args = append(st.actions.ResponseHeaders, edits...), args[1:]
+			st.actions.ResponseHeaders = append(st.actions.ResponseHeaders, edits...)
+			args = args[1:]
 		default:
 			err = fmt.Errorf("the proxy's fixed response has nothing like %q", args[0])
 		}

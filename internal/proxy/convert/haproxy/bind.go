@@ -76,7 +76,8 @@ func (s scope) listenAddress(l *line, text string) (string, error) {
 		return "", cmp.Or(err, fmt.Errorf("%q: expected [HOST]:PORT", text))
 	}
 	address, err := convert.ListenAddress(host, port)
-	if both := fmt.Sprint(":", port); host == "::" || strings.HasPrefix(address, "0.0.0.0:") && s.bindsPort(both, "::", "[::]") {
+	both := fmt.Sprint(":", port)
+	if host == "::" || strings.HasPrefix(address, "0.0.0.0:") && s.bindsPort(both, "::", "[::]") {
 		if slices.Contains(l.words, "v6only") && !s.bindsPort(both, "", "*", "0.0.0.0") {
 			l.Note(convert.BothFamilies)
 		}
@@ -148,7 +149,8 @@ func (s scope) bindValue(l *line, option, value string) error {
 // certificates returns the certificates of a file, a folder or a list.
 func (im *importer) certificates(name string, isList bool) (list []model.Certificate, err error) {
 	files := []string{name}
-	if info, _ := os.Stat(name); isList {
+	info, _ := os.Stat(name)
+	if isList {
 		files, err = readList(name)
 	} else if info != nil && info.IsDir() {
 		files, _ = filepath.Glob(filepath.Join(name, "[^.]*"))

@@ -36,10 +36,13 @@ const checkOptions = "httpchk tcp-check ssl-hello-chk mysql-check pgsql-check re
 
 // choose applies one of checkOptions.
 func (c *check) choose(l *line, option string, on bool) (err error) {
-	if c.option, c.first = "", (probe{}); !on {
+	c.option = ""
+	c.first = (probe{})
+	if !on {
 		return nil
 	}
-	if c.option = option; option == "httpchk" {
+	c.option = option
+	if option == "httpchk" {
 		return c.first.readRequest(l)
 	}
 	return c.first.readProtocol(l)
@@ -52,7 +55,8 @@ func (c *check) read(l *line) error {
 		return nil
 	}
 	if c.rulesOf != l.section {
-		c.rulesOf, c.probes = l.section, nil
+		c.rulesOf = l.section
+		c.probes = nil
 	}
 	if l.word(1) == "connect" || c.probes == nil {
 		c.probes = append(c.probes, probe{})
@@ -122,7 +126,8 @@ func (s *probing) setProbing(l *line, option, value string) (err error) {
 	case "fall":
 		s.fall, err = number(value, 1, 1000)
 	case "rise":
-		if s.rise, err = number(value, 1, 1000); s.rise > 1 {
+		s.rise, err = number(value, 1, 1000)
+		if s.rise > 1 {
 			l.Note("a server returns after one good check")
 		}
 	case "on-marked-down":
@@ -152,7 +157,9 @@ func (s *probing) passive(l *line, http bool) *model.Passive {
 	}
 	l.Note("error-limit failures take the server out for the time of rise checks, unless it is among the last")
 	p := proxyconf.NewPassive()
-	p.Failures, p.Time, p.Statuses = s.errorLimit, min(max(s.inter*time.Duration(s.rise), time.Second), 24*time.Hour), []int{500, 502, 503, 504}
+	p.Failures = s.errorLimit
+	p.Time = min(max(s.inter*time.Duration(s.rise), time.Second), 24*time.Hour)
+	p.Statuses = []int{500, 502, 503, 504}
 	return p
 }
 
@@ -172,7 +179,8 @@ func (c *check) build(s *server) (checks []checker.Check, err error) {
 		default:
 			p.asDialog(&check)
 		}
-		if checks = append(checks, check); check.ProxyHeader != checks[0].ProxyHeader {
+		checks = append(checks, check)
+		if check.ProxyHeader != checks[0].ProxyHeader {
 			return nil, errors.New("all checks of a server send the PROXY header, or none")
 		}
 	}
@@ -184,11 +192,15 @@ func (c *check) build(s *server) (checks []checker.Check, err error) {
 func (c *check) connect(s *server, p *probe) checker.Check {
 	check := proxyconf.NewCheck(checker.KindTCP, s.Server)
 	interval := min(max(s.inter, 100*time.Millisecond), longestConnect)
-	check.Delay, check.Warmup, check.RetryDelay, check.Retry = interval, interval, min(cmp.Or(s.fastInter, interval), longestConnect), s.fall-1
+	check.Delay = interval
+	check.Warmup = interval
+	check.RetryDelay = min(cmp.Or(s.fastInter, interval), longestConnect)
+	check.Retry = s.fall - 1
 	check.Timeout = cmp.Or(c.timeout, interval)
 	check.Addr = netip.AddrPortFrom(cmp.Or(s.checkAddr, check.Addr.Addr()), uint16(cmp.Or(p.port, s.checkPort, int(s.Port))))
 	own := p.port != 0 || s.checkPort != 0 || s.checkAddr.IsValid()
-	p.tls, p.sni = p.tls || *cmp.Or(s.checkTLS, new(s.tls && !own)), cmp.Or(p.sni, s.checkSNI)
+	p.tls = p.tls || *cmp.Or(s.checkTLS, new(s.tls && !own))
+	p.sni = cmp.Or(p.sni, s.checkSNI)
 	check.ProxyHeader = s.checkProxy || s.sendProxy != 0 && !own
 	return check
 }

@@ -22,11 +22,14 @@ func (p *probe) readRequest(l *line) error {
 	if l.word(2) != "GET" {
 		l.Note(usesGet)
 	}
-	path, m := cmp.Or(l.word(3), l.word(2), "/"), checkVersion.FindStringSubmatch(l.word(4))
+	path := cmp.Or(l.word(3), l.word(2), "/")
+	m := checkVersion.FindStringSubmatch(l.word(4))
 	if m == nil || len(l.words) > 5 || path[0] != '/' {
 		return errors.New("expected a method, a path, and at most a version with a Host header")
 	}
-	p.url.Path, p.web.Version, p.web.VirtualHost = path, checker.Version(m[1]), m[2]
+	p.url.Path = path
+	p.web.Version = checker.Version(m[1])
+	p.web.VirtualHost = m[2]
 	return nil
 }
 
@@ -38,7 +41,8 @@ func (p *probe) readHTTP(l *line) error {
 		return errUnknown
 	}
 	for i := 2; i < len(l.words); i += 2 {
-		switch option, value := l.word(i), l.word(i+1); {
+		option, value := l.word(i), l.word(i+1)
+		switch {
 		case option == "uri" && strings.HasPrefix(value, "/"):
 			p.url.Path = value
 		case option == "ver" && has("HTTP/1.0 HTTP/1.1", value):
@@ -96,7 +100,8 @@ func (p *probe) keepStatuses(good func(int) bool) error {
 			kept = append(kept, checker.StatusRange{From: status, To: status})
 		}
 	}
-	if p.url.Status = kept; kept == nil {
+	p.url.Status = kept
+	if kept == nil {
 		return errors.New("no status meets it")
 	}
 	return nil
@@ -123,16 +128,20 @@ func within(ranges []checker.StatusRange, n int) bool {
 // asHTTP makes a check send the probe's request. What the probe leaves out comes from the option's.
 func (p *probe) asHTTP(check *checker.Check, option *probe) {
 	url := p.url
-	switch url.Path = cmp.Or(url.Path, option.url.Path, "/"); {
+	url.Path = cmp.Or(url.Path, option.url.Path, "/")
+	switch {
 	case url.Status == nil && url.Regex == nil:
 		url.Status = []checker.StatusRange{{From: 200, To: 399}}
 	case url.Status == nil:
 		url.Status = []checker.StatusRange{{From: 100, To: 599}}
 	}
-	check.Kind, check.HTTP = checker.KindHTTP, &checker.HTTP{
+	check.Kind = checker.KindHTTP
+	check.HTTP = &checker.HTTP{
 		URLs: []checker.URL{url}, Version: cmp.Or(p.web.Version, option.web.Version), VirtualHost: cmp.Or(p.web.VirtualHost, option.web.VirtualHost),
 	}
 	if p.tls {
-		check.Kind, check.HTTP.SNI, check.HTTP.SNIName = checker.KindSSL, p.sni != "", p.sni
+		check.Kind = checker.KindSSL
+		check.HTTP.SNI = p.sni != ""
+		check.HTTP.SNIName = p.sni
 	}
 }

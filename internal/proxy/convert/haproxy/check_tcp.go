@@ -26,7 +26,8 @@ func (p *probe) readProtocol(l *line) error {
 	case "ldap-check":
 		p.talk.Protocol = "ldap"
 	case "smtpchk":
-		if p.helo = cmp.Or(l.word(3), "localhost"); l.word(2) == "EHLO" {
+		p.helo = cmp.Or(l.word(3), "localhost")
+		if l.word(2) == "EHLO" {
 			l.Note("Drover's check says HELO")
 		}
 	}
@@ -35,20 +36,23 @@ func (p *probe) readProtocol(l *line) error {
 
 // readDialog applies a tcp-check line. Drover's check sends once, and then looks for all expected texts in their order.
 func (p *probe) readDialog(l *line) error {
-	verb, args := l.word(1), l.words[min(2, len(l.words)):]
+	verb := l.word(1)
+	args := l.words[min(2, len(l.words)):]
 	if n := len(args) - 2; at(args, n) == "comment" {
 		args = args[:n]
 	}
 	text := at(args, len(args)-1)
 	if verb == "send-binary" || at(args, 0) == "binary" {
 		data, err := hex.DecodeString(text)
-		if text = string(data); err != nil {
+		text = string(data)
+		if err != nil {
 			return errors.New("expected pairs of hex digits")
 		}
 	}
 	switch {
 	case has("send send-binary", verb) && len(args) == 1:
-		if p.talk.Request += text; p.talk.Receive != "" {
+		p.talk.Request += text
+		if p.talk.Receive != "" {
 			l.Note("Drover's check sends this without waiting for the earlier answers")
 		}
 		return nil
@@ -75,9 +79,12 @@ func (p *probe) readDialog(l *line) error {
 func (p *probe) asDialog(check *checker.Check) {
 	switch talk := p.talk; {
 	case p.helo != "" && !p.tls:
-		check.Kind, check.SMTP = checker.KindSMTP, &checker.SMTP{HELO: p.helo}
+		check.Kind = checker.KindSMTP
+		check.SMTP = &checker.SMTP{HELO: p.helo}
 	case talk != checker.Dialog{} || p.tls:
-		talk.Protocol, talk.TLS = cmp.Or(talk.Protocol, "simple"), p.tls
-		check.Kind, check.Dialog = checker.KindDialog, &talk
+		talk.Protocol = cmp.Or(talk.Protocol, "simple")
+		talk.TLS = p.tls
+		check.Kind = checker.KindDialog
+		check.Dialog = &talk
 	}
 }

@@ -35,7 +35,8 @@ func (s scope) expectedProxies() (all []netip.Prefix) {
 	for _, l := range s.rules[connecting] {
 		if action, _ := l.cutCondition(); strings.Join(action, " ") == "tcp-request connection "+expectProxy {
 			when, err := s.condition(l)
-			if all = append(all, when.networks()...); err != nil || when.networks() == nil {
+			all = append(all, when.networks()...)
+			if err != nil || when.networks() == nil {
 				return nil
 			}
 		}

@@ -39,7 +39,8 @@ func parseCondition(words []string) (terms [][]operand, err error) {
 		case word == "":
 			continue
 		case isOr(word):
-			terms, term = append(terms, term), nil
+			terms = append(terms, term)
+			term = nil
 		case word == "{":
 			n := slices.Index(words[i:], "}")
 			if n < 0 {

@@ -27,7 +27,8 @@ var editOps = map[string]model.HeaderOp{
 // edit translates a change of a header. With an error in the value, it returns an edit that removes the header.
 func (s scope) edit(verb string, args []string) ([]model.HeaderEdit, error) {
 	e, err := headerEdit(editOps[verb], at(args, 0), "")
-	replaces, isHost := strings.HasPrefix(verb, "replace-"), strings.EqualFold(e.Name, "Host")
+	replaces := strings.HasPrefix(verb, "replace-")
+	isHost := strings.EqualFold(e.Name, "Host")
 	switch {
 	case editOps[verb] == "" || verb == "replace-value" && !isHost:
 		return nil, errUnknown
@@ -37,7 +38,8 @@ func (s scope) edit(verb string, args []string) ([]model.HeaderEdit, error) {
 	case replaces && len(args) == 3 && isHost && args[1] == ".*" && !strings.Contains(args[2], `\`):
 		e.Value, err = s.template(args[2])
 	case replaces && len(args) == 3:
-		if e.Value, err = s.sample("hdr(" + e.Name + ")"); err == nil {
+		e.Value, err = s.sample("hdr(" + e.Name + ")")
+		if err == nil {
 			e.Value, err = s.replace(e.Value, args[1], args[2])
 		}
 	case e.Op == model.Remove || replaces || len(args) != 2:
@@ -48,7 +50,8 @@ func (s scope) edit(verb string, args []string) ([]model.HeaderEdit, error) {
 	if err == nil && e.Value == "" && (e.Op == model.Add || isHost && e.Op == model.Set) {
 		return nil, nil
 	} else if err != nil || e.Value == "" {
-		e.Op, e.Value = model.Remove, ""
+		e.Op = model.Remove
+		e.Value = ""
 	}
 	return []model.HeaderEdit{e}, err
 }
@@ -64,7 +67,8 @@ func (s scope) oldAction(st *step, keyword, first, second string) (err error) {
 	if s.response {
 		list = &st.actions.ResponseHeaders
 	}
-	header, prefix := wholeHeader.FindStringSubmatch(first), requestLine.FindStringSubmatch(first+" "+second)
+	header := wholeHeader.FindStringSubmatch(first)
+	prefix := requestLine.FindStringSubmatch(first + " " + second)
 	switch {
 	case strings.HasSuffix(keyword, "add"):
 		name, value, _ := strings.Cut(first, ":")

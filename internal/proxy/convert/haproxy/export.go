@@ -137,7 +137,8 @@ func (e *exporter) preamble() {
 }
 
 func milliseconds(d time.Duration) string {
-	if d = min(max(d, time.Millisecond), 24*24*time.Hour); d%time.Second == 0 {
+	d = min(max(d, time.Millisecond), 24*24*time.Hour)
+	if d%time.Second == 0 {
 		return fmt.Sprintf("%ds", d/time.Second)
 	}
 	return fmt.Sprintf("%dms", d.Milliseconds())

@@ -39,7 +39,8 @@ func (e *exporter) reduce(b *block) {
 	unknown := func(c model.Condition) bool { return c.On == model.Value && !exportable(model.Template(c.Name)) }
 	if e.reportGaps(b, "the export lacks it, or one of its variables; these requests get 403",
 		gap{"basic_auth", b.Guards.BasicAuth != nil}, gap{"auth_request", b.Guards.AuthRequest != nil}, gap{"when", slices.ContainsFunc(b.When, unknown)}) {
-		b.When, b.Guards.Deny = slices.DeleteFunc(slices.Clone(b.When), unknown), convert.Everyone
+		b.When = slices.DeleteFunc(slices.Clone(b.When), unknown)
+		b.Guards.Deny = convert.Everyone
 	}
 	a := &b.Actions
 	if e.reportGaps(b, "the export lacks it; these requests get 503",

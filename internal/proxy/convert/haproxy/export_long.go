@@ -33,7 +33,8 @@ func (e *exporter) shorten(rule string) string {
 				e.lists++
 				name := fmt.Sprint("test", e.lists)
 				e.line("acl %s %s", name, strings.Join(words[i+1:i+n], " "))
-				word, i = strings.TrimSuffix(word, "{")+name, i+n
+				word = strings.TrimSuffix(word, "{") + name
+				i = i + n
 			}
 		}
 		short = append(short, word)

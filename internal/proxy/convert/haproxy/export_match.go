@@ -77,7 +77,8 @@ func (e *exporter) tests(when []model.Condition, r reading) string {
 	var words []string
 	for _, c := range when {
 		var test string
-		if counter := map[model.Property]string{model.Header: "req.fhdr_cnt", model.Cookie: "req.cook_cnt"}[c.On]; r.loose && c.Not && counter != "" && c.Patterns != nil {
+		counter := map[model.Property]string{model.Header: "req.fhdr_cnt", model.Cookie: "req.cook_cnt"}[c.On]
+		if r.loose && c.Not && counter != "" && c.Patterns != nil {
 			words = append(words, fmt.Sprintf("{ %s gt 1 }", quote(counter+"("+c.Name+")")))
 			continue
 		}
@@ -106,7 +107,8 @@ func (e *exporter) tests(when []model.Condition, r reading) string {
 			if r.parts && !c.Not {
 				c.Patterns = amongParameters(c.Patterns)
 			}
-			if test = match(quote(fetch), c.Patterns, c.IgnoreCase); c.Patterns == nil {
+			test = match(quote(fetch), c.Patterns, c.IgnoreCase)
+			if c.Patterns == nil {
 				test = match("var(txn.query)", []string{"?*"}, false)
 			}
 		case model.Cookie:
@@ -118,7 +120,8 @@ func (e *exporter) tests(when []model.Condition, r reading) string {
 		default:
 			fetch := "req.fhdr(" + c.Name + ")"
 			if r.parts && !c.Not {
-				if fetch = "req.hdr(" + c.Name + ")"; strings.EqualFold(c.Name, "Host") {
+				fetch = "req.hdr(" + c.Name + ")"
+				if strings.EqualFold(c.Name, "Host") {
 					fetch = "var(txn.host)"
 				}
 			}
@@ -135,7 +138,8 @@ func (e *exporter) tests(when []model.Condition, r reading) string {
 // amongParameters lets other parameters stand around what each glob matches.
 func amongParameters(globs []string) (all []string) {
 	for _, glob := range globs {
-		if all = append(all, glob); glob != "" && !strings.Contains(glob, "&") {
+		all = append(all, glob)
+		if glob != "" && !strings.Contains(glob, "&") {
 			all = append(all, glob+"&*", "*&"+glob, "*&"+glob+"&*")
 		}
 	}

@@ -71,7 +71,8 @@ func TestEveryFieldIsExportedOrReported(t *testing.T) {
 		text, report := export()
 		old := reflect.ValueOf(v.Interface())
 		defer v.Set(old)
-		if change(v); known {
+		change(v)
+		if known {
 			v.Set(reflect.ValueOf(sample))
 		}
 		newText, newReport := export()

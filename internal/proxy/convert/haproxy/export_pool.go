@@ -49,9 +49,11 @@ func (e *exporter) backend(p *model.Pool) {
 	}
 	e.settingsOfRules(p)
 	shared := e.httpCheck(p)
-	backups, heaviest := false, 256
+	backups := false
+	heaviest := 256
 	for _, s := range p.Servers {
-		backups, heaviest = backups || s.Backup, max(heaviest, s.Weight)
+		backups = backups || s.Backup
+		heaviest = max(heaviest, s.Weight)
 	}
 	if backups && !p.OneBackup {
 		e.line("option allbackups")
@@ -83,7 +85,8 @@ func (e *exporter) balance(p *model.Pool) {
 }
 
 func (e *exporter) retryOn(p *model.Pool) {
-	words, when := "", p.RetryWhen
+	words := ""
+	when := p.RetryWhen
 	if when == nil {
 		when = []model.Failure{model.FailedConnect, model.FailedBroken, model.FailedTimeout}
 	}

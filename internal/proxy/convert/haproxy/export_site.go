@@ -116,7 +116,8 @@ func (e *exporter) chooseSite(sites []*model.Site) {
 	for i, s := range sites {
 		for _, glob := range s.Hosts {
 			n := name{glob, i + 1, 0}
-			if suffix := strings.TrimPrefix(glob, "*."); glob == "*" {
+			suffix := strings.TrimPrefix(glob, "*.")
+			if glob == "*" {
 				n.rank = 1
 			} else if suffix == route.QuoteGlob(suffix) && suffix == glob {
 				n.rank = -1000
@@ -218,7 +219,8 @@ func (e *exporter) limit(b *block, in string, counter int) {
 func (e *exporter) maxBody(b *block, in, raised string) {
 	e.lacks(b.At, "max_body", "HAProxy can't count a body, so a request with a body of unknown length gets 411")
 	for _, when := range e.guarded(b) {
-		if when = both(in, when); len(b.When) == 0 {
+		when = both(in, when)
+		if len(b.When) == 0 {
 			when = both(when, raised)
 		}
 		e.line("http-request deny deny_status 413 if %s { req.hdr_val(content-length) gt %d }", when, b.Guards.MaxBody)

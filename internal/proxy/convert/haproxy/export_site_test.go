@@ -11,7 +11,8 @@ import (
 func TestRedirectHasAnASCIIHost(t *testing.T) {
 	c, _, err := proxyconf.Parse("conf", "drover {\nsite bücher.example.com {\nlisten 8080\nfiles /www\nredirect http://Bücher.example.com:8080\n}\n}")
 	must.NoError(t, err)
-	if text, _ := Export(c); !strings.Contains(text, "http://xn--bcher-kva.example.com:8080") || strings.Contains(text, "ü") {
+	text, _ := Export(c)
+	if !strings.Contains(text, "http://xn--bcher-kva.example.com:8080") || strings.Contains(text, "ü") {
 		t.Errorf("want only the name with xn--, got\n%s", text)
 	}
 }

@@ -16,7 +16,8 @@ func (im *importer) fastCGI(p *proxy, use *line) (*model.FastCGI, error) {
 	if app == nil {
 		return nil, fmt.Errorf("no fcgi-app has the name %q", use.word(1))
 	}
-	f, s := &model.FastCGI{Split: "^(.*)()$"}, scope{importer: im, proxy: p, frontend: newFrontend(p)}
+	f := &model.FastCGI{Split: "^(.*)()$"}
+	s := scope{importer: im, proxy: p, frontend: newFrontend(p)}
 	var refused error
 	for _, l := range app.lines {
 		if err := cmp.Or(l.err, s.setFastCGI(f, l)); err != nil {
@@ -24,7 +25,8 @@ func (im *importer) fastCGI(p *proxy, use *line) (*model.FastCGI, error) {
 			refused = fmt.Errorf("line %d of its fcgi-app was refused", l.Line.Line)
 		}
 	}
-	if app.head.Translate(); !filepath.IsAbs(f.Root) {
+	app.head.Translate()
+	if !filepath.IsAbs(f.Root) {
 		return nil, errors.New("expected a docroot that begins with /")
 	}
 	return f, refused
@@ -43,12 +45,15 @@ func (s scope) setFastCGI(f *model.FastCGI, l *line) error {
 		re, err := regexp.Compile(l.word(1))
 		if err != nil || re.NumSubexp() == 0 {
 			return errors.New("expected a regular expression of RE2, with a group for the script")
-		} else if f.Split = l.word(1); re.NumSubexp() == 1 {
+		}
+		f.Split = l.word(1)
+		if re.NumSubexp() == 1 {
 			f.Split += "()"
 		}
 	case l.is("set-param") && len(l.words) == 3:
 		value, err := s.template(l.word(2))
-		if f.Params = append(f.Params, model.Param{Name: l.word(1), Value: value}); err != nil || s.site.Maps != nil {
+		f.Params = append(f.Params, model.Param{Name: l.word(1), Value: value})
+		if err != nil || s.site.Maps != nil {
 			return cmp.Or(err, errors.New("expected plain variables"))
 		}
 	case l.is("pass-header") && len(l.words) == 2, l.is("option"):

@@ -61,7 +61,8 @@ func (s scope) test(words []string) (choice, error) {
 		usual = "ip"
 	}
 	method, values, err := s.patterns(&c, cmp.Or(f.method, usual), words[1:])
-	switch f.method = method; {
+	f.method = method
+	switch {
 	case err != nil:
 		return nil, err
 	case s.response && requestFetch.MatchString(f.name):

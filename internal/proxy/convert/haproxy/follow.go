@@ -22,7 +22,8 @@ func (s scope) follow(steps []step, r trail) {
 	s.before = r
 	for i, st := range steps {
 		for _, term := range st.when {
-			if s.work++; s.overworked() {
+			s.work++
+			if s.overworked() {
 				return
 			}
 			if seen, ok := s.see(term); st.phase != responding && ok {
@@ -33,10 +34,12 @@ func (s scope) follow(steps []step, r trail) {
 			}
 			taken := r
 			var possible bool
-			if taken.When, possible = convert.And(r.When, term...); !possible {
+			taken.When, possible = convert.And(r.When, term...)
+			if !possible {
 				continue
 			}
-			if s.take(st, steps[i+1:], taken); convert.Implies(r.When, term) {
+			s.take(st, steps[i+1:], taken)
+			if convert.Implies(r.When, term) {
 				return
 			}
 		}
@@ -60,7 +63,8 @@ func (s scope) again(st step) (step, error) {
 	}
 	fresh := step{line: st.line, phase: st.phase, when: st.when}
 	err := s.action(&fresh, action)
-	if edits := fresh.actions.RequestHeaders; err != nil && edits != nil && !strings.EqualFold(edits[0].Name, "Host") {
+	edits := fresh.actions.RequestHeaders
+	if err != nil && edits != nil && !strings.EqualFold(edits[0].Name, "Host") {
 		st.Refuse("%v; the header is removed", err)
 		return fresh, nil
 	}
@@ -78,7 +82,8 @@ func (s scope) take(st step, rest []step, r trail) {
 		r = trail{Rule: convert.Forbidden(r.At, r.When)}
 		s.end(r)
 	case st.actions.Redirect != nil || st.actions.Answer != nil:
-		if r.Actions = st.actions; st.keepsOut() {
+		r.Actions = st.actions
+		if st.keepsOut() {
 			s.keeper = cmp.Or(s.keeper, st.line)
 		}
 		r.Actions.ResponseHeaders = slices.Concat(st.actions.ResponseHeaders, s.afterResponse(r.When))
@@ -102,19 +107,26 @@ func clash[T any](a, b *T) bool { return a != nil && b != nil && !reflect.DeepEq
 // add applies a step that lets the request go on.
 func (t *trail) add(st *step) {
 	a, more := &t.Actions, &st.actions
-	a.RequestHeaders, a.ResponseHeaders = slices.Concat(a.RequestHeaders, more.RequestHeaders), slices.Concat(a.ResponseHeaders, more.ResponseHeaders)
+	a.RequestHeaders = slices.Concat(a.RequestHeaders, more.RequestHeaders)
+	a.ResponseHeaders = slices.Concat(a.ResponseHeaders, more.ResponseHeaders)
 	a.Locations = slices.Concat(a.Locations, more.Locations)
-	a.Cache, a.Timeout, a.Transfer = cmp.Or(more.Cache, a.Cache), cmp.Or(more.Timeout, a.Timeout), more.Transfer.Or(a.Transfer)
-	t.Guards.BasicAuth, t.Guards.Limit = cmp.Or(st.guards.BasicAuth, t.Guards.BasicAuth), cmp.Or(st.guards.Limit, t.Guards.Limit)
-	if a.ReplacePrefix = cmp.Or(more.ReplacePrefix, a.ReplacePrefix); st.rewriter != nil {
-		a.ReplacePrefix, t.target = nil, st.target
+	a.Cache = cmp.Or(more.Cache, a.Cache)
+	a.Timeout = cmp.Or(more.Timeout, a.Timeout)
+	a.Transfer = more.Transfer.Or(a.Transfer)
+	t.Guards.BasicAuth = cmp.Or(st.guards.BasicAuth, t.Guards.BasicAuth)
+	t.Guards.Limit = cmp.Or(st.guards.Limit, t.Guards.Limit)
+	a.ReplacePrefix = cmp.Or(more.ReplacePrefix, a.ReplacePrefix)
+	if st.rewriter != nil {
+		a.ReplacePrefix = nil
+		t.target = st.target
 	}
 }
 
 // enter follows the requests that a frontend passes to a backend. The backend edits a response before the frontend does.
 func (s scope) enter(backend *proxy, r trail) {
 	s.collect(&r.Actions)
-	outer, first := r.Actions.ResponseHeaders, len(s.out)
+	outer := r.Actions.ResponseHeaders
+	first := len(s.out)
 	r.Actions.ResponseHeaders = nil
 	inner := scope{importer: s.importer, proxy: backend, frontend: s.frontend, entered: true}
 	backend.head.Translate()
@@ -146,7 +158,9 @@ func (s scope) finish(r trail) {
 	a := &r.Actions
 	s.collect(a)
 	setTimeouts(a, s.own, s.proxy)
-	switch a.Pool, a.FastCGI = s.poolName(), s.proxy.fastCGI; {
+	a.Pool = s.poolName()
+	a.FastCGI = s.proxy.fastCGI
+	switch {
 	case a.Pool != "" && !s.disabled:
 		r.finishRewrite()
 	case s.http:

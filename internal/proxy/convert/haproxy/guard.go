@@ -70,22 +70,28 @@ func (s scope) authenticate(st *step, args []string) error {
 	}
 	list.head.Translate()
 	for _, l := range list.lines {
-		if l.Translate(); !l.is("user") || m[3] != "" && !list.isMember(l, strings.Fields(m[3])) {
+		l.Translate()
+		if !l.is("user") || m[3] != "" && !list.isMember(l, strings.Fields(m[3])) {
 			continue
 		}
 		user := model.User{Name: l.word(1), Hash: l.word(3)}
 		if i := slices.Index(l.words[min(2, len(l.words)):], "insecure-password"); i >= 0 {
 			user.Hash = "{PLAIN}" + l.word(i+3)
-		} else if user.Hash = l.after("password", ""); !strings.HasPrefix(user.Hash, "$") {
-			user.Hash = "" // crypt(3) knows no {PLAIN} or {SHA}
+		} else {
+			user.Hash = l.after("password", "")
+			if !strings.HasPrefix(user.Hash, "$") {
+				user.Hash = "" // crypt(3) knows no {PLAIN} or {SHA}
+			}
 		}
-		if err := cmp.Or(l.err, htpasswd.Check(user.Hash)); err != nil || user.Hash == "{PLAIN}" || strings.Contains(user.Name, ":") {
+		err := cmp.Or(l.err, htpasswd.Check(user.Hash))
+		if err != nil || user.Hash == "{PLAIN}" || strings.Contains(user.Name, ":") {
 			l.Refuse("%v; the user can't log in", cmp.Or(err, errors.New("expected a name and a password")))
 		} else {
 			auth.Users = append(auth.Users, user)
 		}
 	}
-	if st.guards.BasicAuth = auth; auth.Users == nil {
+	st.guards.BasicAuth = auth
+	if auth.Users == nil {
 		return errors.New("no user can log in")
 	}
 	return nil
@@ -144,10 +150,12 @@ func (s scope) limit(st *step) (err error) {
 	_, period, _ := strings.Cut(strings.Join(owner.last("stick-table").words, " "), m[2]+"(")
 	period, _, _ = strings.Cut(period, ")")
 	limit := &model.Limit{Zone: fmt.Sprint("line", t.Line.Line)}
-	if limit.Requests, _ = number(m[6], 0, 1<<30); m[5] == "ge" {
+	limit.Requests, _ = number(m[6], 0, 1<<30)
+	if m[5] == "ge" {
 		limit.Requests--
 	}
-	if limit.Per, err = duration(period); err != nil || limit.Per == 0 || limit.Requests < 1 {
+	limit.Per, err = duration(period)
+	if err != nil || limit.Per == 0 || limit.Requests < 1 {
 		return fmt.Errorf("expected a table that stores %s, and a rate above 0", m[2])
 	}
 	when, err := st.when.and(t.when)

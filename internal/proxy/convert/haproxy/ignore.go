@@ -83,7 +83,8 @@ func (l *line) needsNoTranslation() bool {
 func Ignored() (keywords []string) {
 	for keyword := range forms() {
 		l := &line{Line: &convert.Line{}, words: strings.Fields(keyword)}
-		if l.needsNoTranslation(); l.Outcome == convert.Ignored {
+		l.needsNoTranslation()
+		if l.Outcome == convert.Ignored {
 			keywords = append(keywords, keyword)
 		}
 	}

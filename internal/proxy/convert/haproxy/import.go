@@ -41,7 +41,8 @@ func Import(file, text string, lookupEnv func(string) (string, bool)) (*convert.
 	var proxies []*proxy
 	im.setters = countSetters(sections)
 	for _, s := range sections {
-		if im.sections[s.kind()+" "+s.name()] = s; s.kind() == "global" {
+		im.sections[s.kind()+" "+s.name()] = s
+		if s.kind() == "global" {
 			im.global(s)
 		}
 	}
@@ -52,7 +53,8 @@ func Import(file, text string, lookupEnv func(string) (string, bool)) (*convert.
 			s.head.Translate()
 		case "frontend", "backend", "listen":
 			p := im.readProxy(s)
-			if proxies = append(proxies, p); s.kind() != "frontend" {
+			proxies = append(proxies, p)
+			if s.kind() != "frontend" {
 				im.backends[s.name()] = p
 			}
 		default:
@@ -89,7 +91,8 @@ func (im *importer) find(kinds, name string) *section {
 func (s *section) settle(reason string) {
 	s.head.Ignore(reason)
 	for _, l := range s.lines {
-		if l.Ignore(reason); l.unknown {
+		l.Ignore(reason)
+		if l.unknown {
 			l.Refuse("%v", errUnknown)
 		}
 	}
@@ -100,7 +103,8 @@ var errUnknown = errors.New("the proxy has nothing like it")
 // has reports whether a list has a word. An entry that ends in * stands for all words that begin with it.
 func has(list, word string) bool {
 	for entry := range strings.FieldsSeq(list) {
-		if start, open := strings.CutSuffix(entry, "*"); entry == word || open && strings.HasPrefix(word, start) {
+		start, open := strings.CutSuffix(entry, "*")
+		if entry == word || open && strings.HasPrefix(word, start) {
 			return true
 		}
 	}
@@ -134,7 +138,8 @@ func (im *importer) global(s *section) {
 		default:
 			err = errUnknown
 		}
-		if l.Translate(); err != nil {
+		l.Translate()
+		if err != nil {
 			l.Refuse("%v", err)
 		}
 	}

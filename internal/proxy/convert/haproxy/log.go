@@ -24,7 +24,8 @@ func (s scope) setLog() {
 	format, _ := expandFormat(l.word(1), func(name string) (model.Template, error) {
 		flags, rest, found := strings.Cut(name, "}")
 		if !found || flags[0] != '{' {
-			flags, rest = "", name
+			flags = ""
+			rest = name
 		}
 		value, err := s.variable(rest)
 		switch {
@@ -42,7 +43,8 @@ func (s scope) setLog() {
 		return value, nil
 	})
 	if log := &s.Config.AccessLog; log.Format == "" || log.Format == format {
-		log.Path, log.Format = "-", format
+		log.Path = "-"
+		log.Format = format
 		l.Note("Drover logs to standard output, with its own form of times, and counts only the bytes of bodies")
 	} else {
 		l.Note("Drover has one format for all sites, and takes the first")

@@ -11,7 +11,8 @@ import (
 const connectionModes = "http-keep-alive http-server-close httpclose forceclose"
 
 func (p *proxy) setOption(l *line) (err error) {
-	on, name := l.word(0) == "option", l.word(1)
+	on := l.word(0) == "option"
+	name := l.word(1)
 	if !on && name == "option" {
 		name = l.word(2)
 	}
@@ -36,7 +37,8 @@ func (p *proxy) setOption(l *line) (err error) {
 	case !has(connectionModes+" http-buffer-request forwardfor originalto allbackups redispatch", name):
 		return errUnknown
 	}
-	if delete(p.options, name); on && err == nil {
+	delete(p.options, name)
+	if on && err == nil {
 		p.options[name] = l
 	}
 	return err

@@ -30,7 +30,8 @@ func (im *importer) setPage(p *proxy, l *line) error {
 	page := model.ErrorPage{Statuses: []int{status}}
 	switch file := l.after("file", ""); {
 	case l.is("errorloc*"):
-		if page.Redirect = route.QuoteTemplate(l.word(2)); l.is("errorloc303") {
+		page.Redirect = route.QuoteTemplate(l.word(2))
+		if l.is("errorloc303") {
 			page.Status = 303
 		}
 	case l.is("errorfile"):
@@ -95,7 +96,8 @@ func (im *importer) rawPage(l *line, page model.ErrorPage, name string) (model.E
 	case err == nil && !statusLine.MatchString(text):
 		err = fmt.Errorf("%s: expected a whole HTTP response", file)
 	}
-	page.File, page.Raw = file, true
+	page.File = file
+	page.Raw = true
 	return page, err
 }
 

@@ -83,7 +83,8 @@ func parse(report *convert.Report, file, text string, env *environment) ([]*sect
 			return nil, fmt.Errorf("%s:%d: %w", file, number, err)
 		}
 		words, err := split(raw, env)
-		if _, unset := errors.AsType[unsetError](err); err != nil && (!unset || slices.Contains(sectionKinds, words[0]) || len(words) < 3 && words[0] == "acl") {
+		_, unset := errors.AsType[unsetError](err)
+		if err != nil && (!unset || slices.Contains(sectionKinds, words[0]) || len(words) < 3 && words[0] == "acl") {
 			return nil, fmt.Errorf("%s:%d: %w", file, number, err)
 		}
 		if len(words) == 0 {
@@ -105,19 +106,22 @@ func parse(report *convert.Report, file, text string, env *environment) ([]*sect
 				s.defaults = defaults
 			}
 			if i := len(words) - 2; at(words, i) == "from" {
-				if s.defaults = named[at(words, i+1)]; s.defaults == nil || len(s.defaults.all()) > maxLines {
+				s.defaults = named[at(words, i+1)]
+				if s.defaults == nil || len(s.defaults.all()) > maxLines {
 					return nil, fmt.Errorf("%s:%d: no earlier defaults section has the name %q", file, number, at(words, i+1))
 				}
 				l.words = words[:i]
 			}
-			if sections = append(sections, s); keyword == "defaults" {
+			sections = append(sections, s)
+			if keyword == "defaults" {
 				defaults, named[s.name()] = s, s
 			}
 		case len(sections) == 0:
 			return nil, l.invalid(errors.New("expected a section such as global before it"))
 		default:
 			l.section = sections[len(sections)-1]
-			if l.section.lines = append(l.section.lines, l); l.section.kind() == "global" {
+			l.section.lines = append(l.section.lines, l)
+			if l.section.kind() == "global" {
 				env.apply(l)
 			}
 		}

@@ -25,10 +25,12 @@ var (
 func (f *fetch) match(c model.Condition, values []string) (choice, error) {
 	text := strings.Join(values, " ")
 	if f.name == "url" && f.method == "beg" && !strings.ContainsAny(text, "?%") {
-		c.On, c.Name = model.Path, ""
+		c.On = model.Path
+		c.Name = ""
 	}
 	if c.On == model.Path && slices.ContainsFunc(values, f.needsRawPath) {
-		c.On, c.Name = model.Value, "{path}"
+		c.On = model.Value
+		c.Name = "{path}"
 	}
 	if c.On == model.Path && strings.Contains(text, "%") {
 		return nil, errors.New("the proxy matches decoded paths: write the pattern without % escapes")
@@ -74,12 +76,14 @@ func (f *fetch) addPattern(c *model.Condition, value string) error {
 	if f.isList(*c) {
 		shape = listShapes[f.method]
 	} else if f.isParameter() {
-		shape, value = parameterShapes[f.method], f.argument+"="+value
+		shape = parameterShapes[f.method]
+		value = f.argument + "=" + value
 	}
 	switch {
 	case c.On == model.Source:
 		network, ok := convert.Network(value)
-		if c.Networks = append(c.Networks, network); !ok {
+		c.Networks = append(c.Networks, network)
+		if !ok {
 			return fmt.Errorf("%q: expected an address or a network", value)
 		}
 		return nil
@@ -88,7 +92,8 @@ func (f *fetch) addPattern(c *model.Condition, value string) error {
 		c.Patterns = append(c.Patterns, globs...)
 		return nil
 	case f.method == "dom" && c.On == model.Host: // it has no port
-		shape, value = "%|%.*|*.%|*.%.*", strings.Trim(value, ".")
+		shape = "%|%.*|*.%|*.%.*"
+		value = strings.Trim(value, ".")
 	case shape == "" || value == "" || f.method == "dir" && c.On != model.Path || f.method == "dom" && c.Name != "Host" && c.Name != "{sni}":
 		return fmt.Errorf("the proxy can't match like -m %s here", f.method)
 	case f.method == "dir":
@@ -104,9 +109,11 @@ func (f *fetch) addPattern(c *model.Condition, value string) error {
 
 // matchRegex returns the choice for regular expressions that globs can't say.
 func (f *fetch) matchRegex(c model.Condition, expressions []string) (choice, error) {
-	list, term := f.isList(c), []model.Condition{}
+	list := f.isList(c)
+	term := []model.Condition{}
 	for _, text := range expressions {
-		if inner := strings.TrimSuffix(strings.TrimPrefix(text, "^"), "$"); list && strings.ContainsAny(strings.ReplaceAll(inner, "[^", ""), "^$") {
+		inner := strings.TrimSuffix(strings.TrimPrefix(text, "^"), "$")
+		if list && strings.ContainsAny(strings.ReplaceAll(inner, "[^", ""), "^$") {
 			return nil, errors.New("for a header that is a list, expected ^ and $ only at the ends")
 		} else if list {
 			text = strings.NewReplacer("[^", "[^", "^", "(?:^|, *)", `\$`, `\$`, "$", "(?: *,|$)").Replace(text)
@@ -115,13 +122,16 @@ func (f *fetch) matchRegex(c model.Condition, expressions []string) (choice, err
 		if err != nil {
 			return nil, err
 		}
-		if c.Patterns = append(c.Patterns, text); c.On == model.Header && re.MatchString("") {
+		c.Patterns = append(c.Patterns, text)
+		if c.On == model.Header && re.MatchString("") {
 			term = []model.Condition{{On: model.Header, Name: c.Name}}
 		}
 	}
-	switch c.Regex = true; {
+	c.Regex = true
+	switch {
 	case c.On == model.Header:
-		c.On, c.Name = model.Value, string(headerVariable(c.Name))
+		c.On = model.Value
+		c.Name = string(headerVariable(c.Name))
 	case c.On == model.Host && f.withoutPort, c.On == model.Method, c.On == model.Query && !f.isParameter():
 		c.On, c.Name = model.Value, "{"+string(c.On)+"}"
 	case c.On != model.Path && c.On != model.Value:

@@ -26,14 +26,16 @@ func (p *proxy) setPool(l *line) (err error) {
 		l.Note("Drover hashes the client's address, so a client returns to a server that has come back")
 	case "retries":
 		n, err := number(l.word(1), 0, 1<<30)
-		if p.pool.Retries = min(n, 100); n > 0 && p.last("option+redispatch") == nil {
+		p.pool.Retries = min(n, 100)
+		if n > 0 && p.last("option+redispatch") == nil {
 			l.Note("Drover tries another server, as with option redispatch")
 		}
 		return err
 	case "retry-on":
 		return p.setRetries(l)
 	case "http-reuse":
-		if p.pool.Reuse.Off = l.word(1) == "never"; p.pool.Reuse.Off {
+		p.pool.Reuse.Off = l.word(1) == "never"
+		if p.pool.Reuse.Off {
 			l.Note("Drover uses a connection for one request, not for one client")
 		}
 	case "cookie":
@@ -48,7 +50,8 @@ func (p *proxy) setPool(l *line) (err error) {
 
 func (p *proxy) setBalance(l *line) error {
 	name, argument, _ := strings.Cut(strings.TrimSuffix(l.word(1), ")"), "(")
-	p.pool.Scheduler, p.pool.HashOn = model.ConsistentHash, proxyconf.NewPool("").HashOn
+	p.pool.Scheduler = model.ConsistentHash
+	p.pool.HashOn = proxyconf.NewPool("").HashOn
 	switch {
 	case has("roundrobin static-rr", l.word(1)) || l.word(1) == "" || !p.http && has("uri hdr url_param", name):
 		p.pool.Scheduler = model.RoundRobin
@@ -84,7 +87,9 @@ var failures = map[string]model.Failure{
 func (p *proxy) setRetries(l *line) error {
 	words := strings.Replace(strings.Join(l.words[1:], " "), "all-retryable-errors",
 		"conn-failure empty-response response-timeout junk-response 500 502 503 504", 1)
-	p.pool.RetryWhen, p.pool.RetryOn, p.pool.RetryMethods = nil, nil, ""
+	p.pool.RetryWhen = nil
+	p.pool.RetryOn = nil
+	p.pool.RetryMethods = ""
 	for _, word := range slices.Compact(slices.Sorted(strings.FieldsSeq(words))) {
 		if status, err := number(word, 400, 599); err == nil {
 			p.pool.RetryOn = append(p.pool.RetryOn, status)
@@ -144,7 +149,8 @@ func (s scope) poolName() string {
 	}
 	if _, ok := s.pools[use]; !ok {
 		pool := s.newPool(use)
-		if s.pools[use] = ""; pool.Servers != nil {
+		s.pools[use] = ""
+		if pool.Servers != nil {
 			s.pools[use] = s.AddPool(pool)
 		}
 	}
@@ -165,20 +171,24 @@ func (s scope) newPool(use poolUse) model.Pool {
 			l.Note("this backup is an active server too, and fails with it: Drover checks it once")
 		} else if err == nil {
 			earlier = append(earlier, *sv)
-			first, err = cmp.Or(first, sv), s.addServer(&pool, l, sv)
+			first = cmp.Or(first, sv)
+			err = s.addServer(&pool, l, sv)
 		}
-		if l.Translate(); err != nil {
+		l.Translate()
+		if err != nil {
 			l.Refuse("%v", err)
 		}
 	}
 	if first == nil {
 		return pool
 	}
-	if pool.SendProxy = first.sendProxy; first.tls {
+	pool.SendProxy = first.sendProxy
+	if first.tls {
 		pool.TLS = &first.verify
 	}
 	if l := s.last("stick"); l != nil && l.word(2) == "src" {
-		pool.Scheduler, pool.HashOn = model.ConsistentHash, model.HashKey{On: model.Source}
+		pool.Scheduler = model.ConsistentHash
+		pool.HashOn = model.HashKey{On: model.Source}
 	}
 	if !s.http {
 		return pool
@@ -216,7 +226,8 @@ func (p *proxy) addServer(pool *model.Pool, l *line, s *server) (err error) {
 	}
 	pool.CloseWhenDown = pool.CloseWhenDown || s.closesWhenDown
 	if c := p.cookie; c != nil && (s.cookie || slices.Contains(c.words, "dynamic")) {
-		if pool.Cookie = c.word(1); !slices.Contains(c.words, "insert") {
+		pool.Cookie = c.word(1)
+		if !slices.Contains(c.words, "insert") {
 			pool.Cookie += "-server"
 		}
 	}

@@ -66,7 +66,8 @@ func (s *section) mode() string {
 
 // speaksHTTP reports whether a section reads HTTP. A frontend in mode tcp does once it has chosen a backend in mode http.
 func (im *importer) speaksHTTP(s *section) bool {
-	if l := s.last("default_backend"); l != nil && s.mode() == "tcp" && s.kind() != "backend" && s.last("use_backend server server-template") == nil {
+	l := s.last("default_backend")
+	if l != nil && s.mode() == "tcp" && s.kind() != "backend" && s.last("use_backend server server-template") == nil {
 		s = cmp.Or(im.find("backend listen", l.word(1)), s)
 	}
 	return s.mode() == "http"
@@ -77,7 +78,8 @@ func (im *importer) readProxy(s *section) *proxy {
 		section: s, http: im.speaksHTTP(s), acls: map[string][]*line{}, options: map[string]*line{}, pages: map[int]model.ErrorPage{},
 		pool: proxyconf.NewPool(s.name()), pools: map[poolUse]string{},
 	}
-	p.pool.At, p.pool.Retries = s.head.At(), 3
+	p.pool.At = s.head.At()
+	p.pool.Retries = 3
 	if address := s.head.word(2); address != "" && s.kind() != "backend" {
 		p.binds = []*line{{Line: s.head.Line, words: []string{"bind", address}}}
 	}
@@ -117,20 +119,23 @@ func (im *importer) read(p *proxy, l *line) (err error) {
 	case "bind":
 		p.binds = append(p.binds, l)
 	case "server", "server-template":
-		p.servers, p.serverAt = append(p.servers, slices.Concat(p.template, l.serverOptions())), append(p.serverAt, l)
+		p.servers = append(p.servers, slices.Concat(p.template, l.serverOptions()))
+		p.serverAt = append(p.serverAt, l)
 	case "acl":
 		p.acls[l.word(1)] = append(p.acls[l.word(1)], l)
 	case "stats":
 		if p.statsPath == nil || l.word(1) == "uri" {
 			p.statsPath = l
 		}
-		if l.Ignore(ownStats); l.word(1) == "uri" {
+		l.Ignore(ownStats)
+		if l.word(1) == "uri" {
 			return l.err
 		}
 	case "log-format":
 		l.Ignore(ownLog)
 	default:
-		if err = cmp.Or(l.err, im.set(p, l)); err == nil {
+		err = cmp.Or(l.err, im.set(p, l))
+		if err == nil {
 			l.Translate()
 		}
 	}

@@ -20,7 +20,8 @@ const oneLine = `location content-location content-type content-disposition etag
 
 // editResponse translates a change of a response header.
 func (s scope) editResponse(st *step, verb string, args []string) (err error) {
-	if m := locationPrefix.FindStringSubmatch(verb + " " + strings.Join(args, " ")); m != nil && s.editors("location") == 1 {
+	m := locationPrefix.FindStringSubmatch(verb + " " + strings.Join(args, " "))
+	if m != nil && s.editors("location") == 1 {
 		st.actions.Locations = []model.Prefix{{From: strings.ReplaceAll(m[1], `\`, ""), To: m[2]}}
 		return nil
 	}
@@ -73,7 +74,8 @@ func (s scope) serverName() (model.Template, error) {
 		if err != nil {
 			return "", err
 		}
-		pattern, port := route.QuoteGlob(sv.Address()), fmt.Sprint(":", sv.Port)
+		pattern := route.QuoteGlob(sv.Address())
+		port := fmt.Sprint(":", sv.Port)
 		if addr, err := netip.ParseAddr(sv.Host); err == nil {
 			pattern = route.QuoteGlob(netip.AddrPortFrom(addr.Unmap(), sv.Port).String())
 		} else if sv.Socket == "" {

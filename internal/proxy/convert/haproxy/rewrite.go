@@ -60,9 +60,12 @@ var prefixForms = []*lazy.Regexp{
 // rewrite translates a change of the path or the query.
 func (s scope) rewrite(st *step, verb string, args []string) (err error) {
 	for _, form := range prefixForms {
-		if m := form.FindStringSubmatch(verb + " " + strings.Join(args, " ")); m != nil && !s.before.rewritten() {
-			if st.actions.ReplacePrefix = (&model.Prefix{From: m[1], To: m[2], OneWay: true}); m[1] == "" {
-				st.actions.ReplacePrefix.From, st.actions.ReplacePrefix.To = "/", m[2]+"/"
+		m := form.FindStringSubmatch(verb + " " + strings.Join(args, " "))
+		if m != nil && !s.before.rewritten() {
+			st.actions.ReplacePrefix = (&model.Prefix{From: m[1], To: m[2], OneWay: true})
+			if m[1] == "" {
+				st.actions.ReplacePrefix.From = "/"
+				st.actions.ReplacePrefix.To = m[2] + "/"
 			}
 			return nil
 		}
@@ -105,7 +108,8 @@ func (s scope) see(term []model.Condition) (_ []model.Condition, ok bool) {
 			c.On == model.Value && s.before.rewritten() && ofPath.MatchString(c.Name):
 			return nil, false
 		case c.On == model.Path && s.before.rewritten():
-			term[i].On, term[i].Name = model.Value, string(s.currentPath())
+			term[i].On = model.Value
+			term[i].Name = string(s.currentPath())
 		}
 	}
 	return term, true
@@ -122,13 +126,17 @@ func (t *trail) finishRewrite() {
 		return
 	}
 	a := &t.Actions
-	a.Rewrite, a.RequestHeaders, a.ResponseHeaders = t.uri(t.path), slices.Clone(a.RequestHeaders), slices.Clone(a.ResponseHeaders)
+	a.Rewrite = t.uri(t.path)
+	a.RequestHeaders = slices.Clone(a.RequestHeaders)
+	a.ResponseHeaders = slices.Clone(a.ResponseHeaders)
 	for _, list := range [][]model.HeaderEdit{a.RequestHeaders, a.ResponseHeaders} {
 		for i := range list {
 			e := &list[i]
-			if e.Value = model.Template(strings.ReplaceAll(string(e.Value), "{uri}", "{original_uri}")); ofPath.MatchString(string(e.Value)) {
+			e.Value = model.Template(strings.ReplaceAll(string(e.Value), "{uri}", "{original_uri}"))
+			if ofPath.MatchString(string(e.Value)) {
 				t.rewriter.Refuse("the header %s would get the wrong path, and is removed", e.Name)
-				e.Op, e.Value = model.Remove, ""
+				e.Op = model.Remove
+				e.Value = ""
 			}
 		}
 	}

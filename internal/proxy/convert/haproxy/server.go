@@ -59,7 +59,8 @@ func (im *importer) splitAddress(text string) (string, uint16, error) {
 func (im *importer) locate(l *line, clientPort uint16) (model.Server, error) {
 	host, port, err := im.splitAddress(l.serverAddress())
 	addr, notAnAddress := netip.ParseAddr(host)
-	switch err = cmp.Or(l.err, err); {
+	err = cmp.Or(l.err, err)
+	switch {
 	case err != nil:
 	case filepath.IsAbs(host):
 		s := proxyconf.NewServer("", 0)
@@ -67,7 +68,8 @@ func (im *importer) locate(l *line, clientPort uint16) (model.Server, error) {
 		return s, nil
 	case host == "" || host == "*" || addr.IsUnspecified():
 		l.Note("Drover connects to 127.0.0.1, not to the address that the client connected to")
-		if host = "127.0.0.1"; port == 0 {
+		host = "127.0.0.1"
+		if port == 0 {
 			err = errors.New("expected the server's address or port")
 		}
 	case port == 0 && clientPort == 0:
@@ -87,7 +89,8 @@ func (im *importer) readServer(l *line, options []string, clientPort uint16) (_ 
 	for i := 0; i < len(options) && err == nil; i++ {
 		if !s.setFlag(l, options[i]) {
 			err = im.setServer(l, s, options[i], at(options, i+1))
-			if i++; err == nil && i == len(options) {
+			i++
+			if err == nil && i == len(options) {
 				err = fmt.Errorf("expected a value after %s", options[i-1])
 			}
 		}
@@ -121,7 +124,8 @@ func (s *server) setFlag(l *line, option string) bool {
 	case "ssl":
 		s.tls = !off
 	case "send-proxy", "send-proxy-v2":
-		if s.sendProxy = 1 + strings.Count(name, "v2"); off {
+		s.sendProxy = 1 + strings.Count(name, "v2")
+		if off {
 			s.sendProxy = 0
 		}
 	case "check-ssl":
@@ -150,7 +154,8 @@ func (im *importer) setServer(l *line, s *server, option, value string) (err err
 		s.cookie = true
 	case "pool-max-conn":
 		s.reuse.MaxIdle, err = number(value, -1, 1<<30)
-		if s.reuse.MaxIdle = min(max(s.reuse.MaxIdle, 0), 1<<16); value == "0" {
+		s.reuse.MaxIdle = min(max(s.reuse.MaxIdle, 0), 1<<16)
+		if value == "0" {
 			s.reuse = model.Reuse{Off: true}
 		}
 	case "pool-purge-delay":
@@ -170,7 +175,8 @@ func (im *importer) setServer(l *line, s *server, option, value string) (err err
 	case "verify", "ca-file", "verifyhost", "sni":
 		return im.setVerification(&s.verify, option, value)
 	case "ciphers", "ciphersuites", "ssl-min-ver":
-		if l.Note(ownTLS); value == "TLSv1.3" {
+		l.Note(ownTLS)
+		if value == "TLSv1.3" {
 			return errors.New("the proxy always accepts TLS 1.2")
 		}
 	default:
@@ -182,18 +188,21 @@ func (im *importer) setServer(l *line, s *server, option, value string) (err err
 func (im *importer) setVerification(t *model.ServerTLS, option, value string) error {
 	switch option {
 	case "verify":
-		if t.Insecure = value == "none"; !has("none required", value) {
+		t.Insecure = value == "none"
+		if !has("none required", value) {
 			return errors.New("expected verify none or required")
 		}
 	case "ca-file":
-		if t.CAFile = ""; value != "@system-ca" {
+		t.CAFile = ""
+		if value != "@system-ca" {
 			t.CAFile = im.path(im.caBase, value)
 		}
 	case "verifyhost":
 		t.Name = value
 	default:
 		name, ok := strings.CutPrefix(strings.TrimSuffix(value, ")"), "str(")
-		if t.Name = name; !ok {
+		t.Name = name
+		if !ok {
 			return errors.New("expected sni str(NAME)")
 		}
 	}

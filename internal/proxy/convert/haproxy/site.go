@@ -70,14 +70,17 @@ func (im *importer) addSites(p *proxy) {
 		}
 		l.Translate()
 	}
-	if p.head.Translate(); s.site.Listen != nil {
+	p.head.Translate()
+	if s.site.Listen != nil {
 		im.served = append(im.served, p)
 		s.setLog()
 	}
 	byPort := s.listenersByPort()
 	for _, port := range slices.Sorted(maps.Keys(byPort)) {
 		f := newFrontend(p)
-		if f.port, f.site.Listen = uint16(port), byPort[port]; f.isTLS() != nil {
+		f.port = uint16(port)
+		f.site.Listen = byPort[port]
+		if f.isTLS() != nil {
 			f.site.Certificates = s.site.Certificates
 		}
 		scope{importer: im, proxy: p, frontend: f}.addSite()
@@ -103,10 +106,12 @@ func (s scope) listenersByPort() map[int][]model.Listener {
 
 func (s scope) addSite() {
 	start := trail{Rule: model.Rule{At: s.head.At()}}
-	if l := s.last("unique-id-header"); l != nil && s.http && s.last("unique-id-format") != nil && l.Outcome != convert.Refused {
+	l := s.last("unique-id-header")
+	if l != nil && s.http && s.last("unique-id-format") != nil && l.Outcome != convert.Refused {
 		start.Actions.RequestHeaders = []model.HeaderEdit{{Op: model.Add, Name: l.word(1), Value: "{request_id}"}}
 	}
-	if s.follow(s.proxySteps(), start); s.overworked() {
+	s.follow(s.proxySteps(), start)
+	if s.overworked() {
 		s.head.Close("%v", errTooMany)
 		s.out = []model.Rule{convert.Forbidden(s.head.At(), nil)}
 	}

@@ -67,7 +67,8 @@ const (
 
 // step translates one rule. A rule that is refused and may be a guard becomes a step that denies.
 func (s scope) step(l *line, phase int, earlier []step) (st step, ok bool) {
-	s.response, s.before = phase == responding, trail{}
+	s.response = phase == responding
+	s.before = trail{}
 	st = step{line: l, phase: phase}
 	err := s.translate(&st, earlier)
 	switch edits := st.actions.RequestHeaders; {
@@ -99,16 +100,19 @@ func (s scope) translate(st *step, earlier []step) (unsure error) {
 	action, _ := st.cutCondition()
 	st.when, unsure = s.condition(st.line)
 	if unsure == nil && !s.response && slices.ContainsFunc(earlier, func(e step) bool { return s.hides(e, st.when) }) {
-		st.when, unsure = yes, errors.New("its condition tests what an earlier rule changes")
+		st.when = yes
+		unsure = errors.New("its condition tests what an earlier rule changes")
 	}
 	if s.testsPeer(*st) {
-		st.when, unsure = yes, errors.New("it tests the balancer's address: name the balancers after accept_proxy")
+		st.when = yes
+		unsure = errors.New("it tests the balancer's address: name the balancers after accept_proxy")
 	}
 	if unsure != nil && has("set-var* set-src", st.word(1)) {
 		return unsure
 	}
 	err := s.action(st, action)
-	if refuses := st.deny || st.actions.Answer != nil && st.actions.Answer.Status >= 400; err == nil && refuses && st.when.has(isPending) {
+	refuses := st.deny || st.actions.Answer != nil && st.actions.Answer.Status >= 400
+	if err == nil && refuses && st.when.has(isPending) {
 		err = s.limit(st)
 	}
 	if st.when.has(isPending) {
@@ -118,8 +122,10 @@ func (s scope) translate(st *step, earlier []step) (unsure error) {
 	if st.when.has(func(c model.Condition) bool {
 		return slices.Equal(c.Patterns, hasName.Patterns) && c.On == model.Host && c.Not == st.allow
 	}) {
-		if st.Note("a ClientHello without a name counts as no TLS"); st.deny || st.allow {
-			st.when, unsure = yes, errors.New("a ClientHello without a name would get past it")
+		st.Note("a ClientHello without a name counts as no TLS")
+		if st.deny || st.allow {
+			st.when = yes
+			unsure = errors.New("a ClientHello without a name would get past it")
 		}
 	}
 	if (st.deny || st.allow || st.keepsOut()) && st.when.has(func(c model.Condition) bool { return c.On == model.Cookie }) {

@@ -48,13 +48,15 @@ func expandFormat(text string, variable func(string) (model.Template, error)) (o
 		if at == nil {
 			return out + route.QuoteTemplate(text), nil
 		}
-		value, err := model.Template("%"), error(nil)
+		value := model.Template("%")
+		err := error(nil)
 		if name := text[at[0]+1 : at[1]]; name != "%" {
 			if value, err = variable(name); err != nil {
 				return "", err
 			}
 		}
-		out, text = out+route.QuoteTemplate(text[:at[0]])+value, text[at[1]:]
+		out = out + route.QuoteTemplate(text[:at[0]]) + value
+		text = text[at[1]:]
 	}
 }
 
@@ -71,7 +73,8 @@ func (s scope) variable(name string) (model.Template, error) {
 // is replaced with that rule's value.
 func (s scope) sample(text string) (model.Template, error) {
 	name, argument, _ := strings.Cut(strings.TrimSuffix(text, ")"), "(")
-	header, sub := headerFetch.FindStringSubmatch(text), regsub.FindStringSubmatch(text)
+	header := headerFetch.FindStringSubmatch(text)
+	sub := regsub.FindStringSubmatch(text)
 	switch {
 	case variables[text] != "":
 		return variables[text], nil
@@ -133,7 +136,8 @@ func (f *frontend) newMap(of, otherwise model.Template, cases ...model.Case) mod
 	if f.mapNames[key] == "" {
 		kind := map[bool]string{true: "path", false: "text"}[ofPath.MatchString(key)]
 		m.Name = fmt.Sprint(kind, len(f.site.Maps)+1)
-		f.site.Maps, f.mapNames[key] = append(f.site.Maps, m), model.Template("{map."+m.Name+"}")
+		f.site.Maps = append(f.site.Maps, m)
+		f.mapNames[key] = model.Template("{map." + m.Name + "}")
 	}
 	return f.mapNames[key]
 }
@@ -152,7 +156,8 @@ func (s scope) replace(of model.Template, expression, format string) (model.Temp
 	value, err := s.template(format)
 	value = model.Template(backReference.ReplaceAllStringFunc(string(value), func(reference string) string {
 		group, bad := number(reference[1:], 1, 9)
-		if err = cmp.Or(err, bad); group > re.NumSubexp() {
+		err = cmp.Or(err, bad)
+		if group > re.NumSubexp() {
 			return ""
 		}
 		return "{" + reference[1:] + "}"
@@ -166,7 +171,8 @@ func (s scope) replace(of model.Template, expression, format string) (model.Temp
 
 // substitute translates the converter regsub, for the first match.
 func (s scope) substitute(of model.Template, expression, text string, ignoreCase bool) (model.Template, error) {
-	expression, text = strings.Trim(expression, `'"`), strings.Trim(text, `'"`)
+	expression = strings.Trim(expression, `'"`)
+	text = strings.Trim(text, `'"`)
 	re, err := route.CompileRegex(expression, false)
 	if err != nil || re.NumSubexp() > 7 {
 		return "", cmp.Or(err, errors.New("expected at most 7 groups"))

@@ -43,29 +43,37 @@ func (p *proxy) setTimeout(l *line, name, value string) error {
 
 // setTimeouts gives the actions the frontend's timeout for clients, and the backend's for servers, unless a rule has set that.
 func setTimeouts(a *model.Actions, frontend, backend *proxy) {
-	server, client := cmp.Or(a.Timeout, backend.server), frontend.client
+	server := cmp.Or(a.Timeout, backend.server)
+	client := frontend.client
 	// Without timeout tunnel, the side with the shorter timeout ends a silent tunnel.
 	a.Transfer.Tunnel = cmp.Or(a.Transfer.Tunnel, backend.tunnel, min(cmp.Or(client, server), cmp.Or(server, client)))
 	if !backend.http {
 		return
 	}
 	a.Timeout = server
-	if client = cmp.Or(client, usualTimeout); client != cmp.Or(server, usualTimeout) {
-		a.Transfer.ClientRead, a.Transfer.ClientWrite = client, client
+	client = cmp.Or(client, usualTimeout)
+	if client != cmp.Or(server, usualTimeout) {
+		a.Transfer.ClientRead = client
+		a.Transfer.ClientWrite = client
 	}
 }
 
 // limitClients sets what HAProxy has for each frontend and Drover once, so that no site gets less than it had.
 func (im *importer) limitClients() {
 	var header, idle time.Duration
-	connections, limited := 0, true
+	connections := 0
+	limited := true
 	for _, p := range im.served {
-		if connections, limited = connections+p.maxConn, limited && p.maxConn > 0; p.http {
-			header, idle = max(header, p.request), max(idle, cmp.Or(p.keepAlive, p.request, p.client))
+		connections = connections + p.maxConn
+		limited = limited && p.maxConn > 0
+		if p.http {
+			header = max(header, p.request)
+			idle = max(idle, cmp.Or(p.keepAlive, p.request, p.client))
 		}
 	}
 	c := im.Config
-	c.HeaderTimeout, c.IdleTimeout = cmp.Or(header, c.HeaderTimeout), cmp.Or(idle, c.IdleTimeout)
+	c.HeaderTimeout = cmp.Or(header, c.HeaderTimeout)
+	c.IdleTimeout = cmp.Or(idle, c.IdleTimeout)
 	if limited {
 		c.MaxConnections = cmp.Or(c.MaxConnections, min(connections, maxConnections))
 	}

@@ -99,7 +99,8 @@ func TestTranslations(t *testing.T) {
 			must.NoError(t, err)
 			text, err := result.Text()
 			must.NoError(t, err)
-			if text += fmt.Sprintln(map[bool]string{false: "REFUSED"}[result.Whole()]); !strings.Contains(row.want, "REFUSED") {
+			text += fmt.Sprintln(map[bool]string{false: "REFUSED"}[result.Whole()])
+			if !strings.Contains(row.want, "REFUSED") {
 				row.want += "|!REFUSED"
 			}
 			for part := range strings.SplitSeq(row.want, "|") {

@@ -31,7 +31,8 @@ func (im *importer) refuseUnreadable(p *proxy) {
 		case l == p.fallback && (p.kind() != "backend" || l.section == p.section) && im.backends[l.word(1)] == nil:
 			l.Refuse("no backend has the name %q", l.word(1))
 		case isStep:
-			if s.step(&scratch, phaseOf[l.word(0)], nil); scratch.Outcome == convert.Refused {
+			s.step(&scratch, phaseOf[l.word(0)], nil)
+			if scratch.Outcome == convert.Refused {
 				err = errors.New(scratch.Reason)
 			}
 		}

@@ -42,7 +42,8 @@ func (e *environment) apply(l *line) {
 	isSet := func() bool { _, ok := e.lookup(l.word(1)); return ok }
 	switch {
 	case l.word(0) == "setenv", l.word(0) == "presetenv" && !isSet():
-		if e.changed[l.word(1)] = nil; l.err == nil {
+		e.changed[l.word(1)] = nil
+		if l.err == nil {
 			e.changed[l.word(1)] = new(l.word(2))
 		}
 	case l.word(0) == "unsetenv":
@@ -56,7 +57,8 @@ func (e *environment) apply(l *line) {
 				kept[name] = &value
 			}
 		}
-		e.outer, e.changed = func(string) (string, bool) { return "", false }, kept
+		e.outer = func(string) (string, bool) { return "", false }
+		e.changed = kept
 	}
 }
 
@@ -89,9 +91,12 @@ type wordList struct {
 
 func (w *wordList) add(c byte, separates bool) {
 	if !separates || strings.IndexByte(blanks, c) < 0 {
-		w.last, w.open = append(w.last, c), true
+		w.last = append(w.last, c)
+		w.open = true
 	} else if w.open {
-		w.done, w.last, w.open = w.all(), nil, false
+		w.done = w.all()
+		w.last = nil
+		w.open = false
 	}
 }
 
@@ -103,16 +108,20 @@ func split(text string, env *environment) ([]string, error) {
 	var w wordList
 	var quote byte
 	for text != "" && (text[0] != '#' || quote != 0) {
-		c, n := text[0], 1
+		c := text[0]
+		n := 1
 		switch {
 		case c == '\r' && w.open: // it ends the line, but after a blank it is one more blank
 			n = len(text)
 		case c == quote:
-			quote, w.open = 0, true
+			quote = 0
+			w.open = true
 		case quote == 0 && (c == '"' || c == '\''):
-			quote, w.open = c, true
+			quote = c
+			w.open = true
 		case quote != '\'' && c == '\\':
-			if c, n = unescape(text, quote != 0); c == 0 {
+			c, n = unescape(text, quote != 0)
+			if c == 0 {
 				return nil, errors.New(`expected two hex digits after \x, other than 00`)
 			}
 			w.add(c, false)

@@ -74,14 +74,16 @@ func (s *settings) satisfy(r model.Rule) []model.Rule {
 	if !s.satisfiesAny(&r.Guards) {
 		return []model.Rule{r}
 	}
-	r.Guards.Allow, r.Guards.Deny = nil, nil
+	r.Guards.Allow = nil
+	r.Guards.Deny = nil
 	allowed := allowedBy(s.lists["allow"])
 	if allowed == nil {
 		return []model.Rule{r}
 	}
 	inside := r
 	inside.When = append([]model.Condition{{On: model.Source, Networks: allowed}}, r.When...)
-	inside.Guards.BasicAuth, inside.Guards.AuthRequest = nil, nil
+	inside.Guards.BasicAuth = nil
+	inside.Guards.AuthRequest = nil
 	return []model.Rule{inside, r}
 }
 
@@ -89,7 +91,8 @@ func (s *settings) satisfy(r model.Rule) []model.Rule {
 func allowedBy(list []*directive) []netip.Prefix {
 	var g model.Guards
 	denyAll := &directive{Line: &convert.Line{}, name: "deny", args: []string{"all"}}
-	if access(append(slices.Clip(list), denyAll), &g); g.Allow != nil || slices.Equal(g.Deny, convert.Everyone) {
+	access(append(slices.Clip(list), denyAll), &g)
+	if g.Allow != nil || slices.Equal(g.Deny, convert.Everyone) {
 		return g.Allow
 	}
 	return except(g.Deny)

@@ -68,7 +68,8 @@ func (sc *script) leave(t test, outer scope) {
 	sc.scope = outer
 	for _, name := range slices.Sorted(maps.Keys(inner.vars)) {
 		old, had := outer.vars[name]
-		if value := inner.vars[name]; !isGroup(name) && name != "" && (!had || value != old) && value != outer.lasting(old) {
+		value := inner.vars[name]
+		if !isGroup(name) && name != "" && (!had || value != old) && value != outer.lasting(old) {
 			if !slices.Equal(inner.matched.groups, t.pattern.groups) || inner.matched.text != t.pattern.text {
 				value = inner.lasting(value)
 			}
@@ -90,8 +91,11 @@ func (sc *script) branchOnFile(d *directive, t test, l *location, ways []way) ([
 		sc.byOrigin(w, func(w way, kind string) {
 			found, yes := sc.label(kind, w)
 			missing, no := sc.label(kind, w)
-			r, try := model.Rule{At: d.At(), When: w.when, Actions: a}, *a.TryFiles
-			r.Actions.TryFiles, r.Actions.Reroute, try.Else = &try, &model.Target{Label: found}, &model.Target{Label: missing}
+			r := model.Rule{At: d.At(), When: w.when, Actions: a}
+			try := *a.TryFiles
+			r.Actions.TryFiles = &try
+			r.Actions.Reroute = &model.Target{Label: found}
+			try.Else = &model.Target{Label: missing}
 			if try.Names[0] != cleanPath && try.Names[0] != cleanPath+"/" { // a group keeps the path, which try_files changes
 				r.When = append(slices.Clip(r.When), model.Condition{On: model.Value, Name: "{uri}", Patterns: []string{"(.*)"}, Regex: true})
 				r.Actions.Reroute.URI = "{1}"
@@ -101,7 +105,9 @@ func (sc *script) branchOnFile(d *directive, t test, l *location, ways []way) ([
 			}
 			yes.branches = []branch{{location: l}}
 			sc.responseActions(sc.top, sc.scope, &r.Actions)
-			sc.rules, inside, rest = append(sc.rules, r), append(inside, yes), append(rest, no)
+			sc.rules = append(sc.rules, r)
+			inside = append(inside, yes)
+			rest = append(rest, no)
 		})
 	}
 	sc.match("", pattern{})
@@ -122,7 +128,8 @@ func (sc *script) lookFor(t test) (a model.Actions, err error) {
 		a.FastCGI = sc.top.scriptName(root)
 	}
 	a.TryFiles = &model.TryFiles{Root: root}
-	if sc.need(name); t.op != "-d" {
+	sc.need(name)
+	if t.op != "-d" {
 		a.TryFiles.Names = append(a.TryFiles.Names, name)
 	}
 	if t.op != "-f" {
@@ -134,7 +141,10 @@ func (sc *script) lookFor(t test) (a model.Actions, err error) {
 // inside returns the location as it is for the requests that have entered an if or a limit_except. They lose its try_files.
 func (l *location) inside(im *importer, d *directive) *location {
 	inner := *l
-	inner.directive, inner.script, inner.try, inner.except = d, nil, nil, nil
+	inner.directive = d
+	inner.script = nil
+	inner.try = nil
+	inner.except = nil
 	var rest []*directive
 	for _, child := range d.block {
 		switch {

@@ -20,12 +20,14 @@ func (s *scope) cache(module string, a *model.Actions) {
 		return
 	}
 	d.Note("Drover keeps responses in memory, up to cache_size, and shares only public ones between visitors with cookies")
-	c, ok := &model.Cache{Lifetimes: lifetimes(set.lists[module+"_cache_valid"])}, true
+	c := &model.Cache{Lifetimes: lifetimes(set.lists[module+"_cache_valid"])}
+	ok := true
 	templates := func(lines ...*directive) (list []model.Template) {
 		for _, d := range lines {
 			for _, arg := range d.args {
 				t, err := s.template(arg)
-				if d.Translate(); err != nil {
+				d.Translate()
+				if err != nil {
 					d.Refuse("%v; nothing is cached", err)
 					ok = false
 				}
@@ -39,10 +41,12 @@ func (s *scope) cache(module string, a *model.Actions) {
 			c.Key = key
 		}
 	}
-	c.Bypass, c.NoStore = templates(set.lists[module+"_cache_bypass"]...), templates(set.lists[module+"_no_cache"]...)
+	c.Bypass = templates(set.lists[module+"_cache_bypass"]...)
+	c.NoStore = templates(set.lists[module+"_no_cache"]...)
 	setStale(c, set.lists[module+"_cache_use_stale"], s.inactive[d.arg(0)])
 	for _, name := range strings.Fields("lock lock_age lock_timeout min_uses revalidate background_update methods convert_head max_range_offset") {
-		if d := set.use(module + "_cache_" + name); d != nil && (d.arg(0) != "on" || name == "background_update") {
+		d := set.use(module + "_cache_" + name)
+		if d != nil && (d.arg(0) != "on" || name == "background_update") {
 			d.Note("Drover stores a GET at once, lets other requests wait for it, and has one of them revalidate it")
 		}
 	}
@@ -58,17 +62,20 @@ func lifetimes(lines []*directive) (list []model.Lifetime) {
 	var taken []int // the first line for a status counts
 	for _, d := range lines {
 		ttl, err := duration(d.args[len(d.args)-1])
-		if d.Translate(); err != nil {
+		d.Translate()
+		if err != nil {
 			d.Refuse("%v", err)
 			continue
 		}
-		life, words := model.Lifetime{TTL: ttl}, d.args[:len(d.args)-1]
+		life := model.Lifetime{TTL: ttl}
+		words := d.args[:len(d.args)-1]
 		if len(words) == 0 {
 			words = []string{"200", "301", "302"}
 		}
 		for _, word := range words {
 			if status, err := number(word, 200, 599); err == nil && !slices.Contains(taken, status) {
-				life.Statuses, taken = append(life.Statuses, status), append(taken, status)
+				life.Statuses = append(life.Statuses, status)
+				taken = append(taken, status)
 			}
 		}
 		if slices.Contains(words, "any") {
@@ -90,14 +97,16 @@ func setStale(c *model.Cache, lines []*directive, inactive time.Duration) {
 			} else if status, err := number(strings.TrimPrefix(word, "http_"), 400, 599); err == nil {
 				c.StaleStatuses = append(c.StaleStatuses, status)
 			}
-			c.StaleOnError, c.StaleUpdating = max(inactive, 10*time.Minute), c.StaleUpdating || word == "updating"
+			c.StaleOnError = max(inactive, 10*time.Minute)
+			c.StaleUpdating = c.StaleUpdating || word == "updating"
 		}
 	}
 }
 
 // readCachePath notes for how long a zone keeps what nobody asks for.
 func (im *importer) readCachePath(d *directive) {
-	zone, inactive := "", time.Duration(0)
+	zone := ""
+	inactive := time.Duration(0)
 	for _, arg := range d.args {
 		if key, value, _ := strings.Cut(arg, "="); key == "keys_zone" {
 			zone, _, _ = strings.Cut(value, ":")

@@ -26,9 +26,12 @@ var isFalse = pattern{text: "^0?$"}
 func (s *scope) readTest(d *directive) (t test, err error) {
 	text := strings.TrimSuffix(strings.TrimPrefix(strings.Join(d.args, "\x00"), "("), ")")
 	words := strings.Split(strings.TrimSuffix(strings.TrimPrefix(text, "\x00"), "\x00"), "\x00")
-	switch t.word = words[0]; len(words) {
+	t.word = words[0]
+	switch len(words) {
 	case 1:
-		t.op, t.not, t.pattern = "~", true, isFalse
+		t.op = "~"
+		t.not = true
+		t.pattern = isFalse
 	case 2:
 		t.op, t.not = strings.CutPrefix(words[0], "!")
 		t.word = words[1]
@@ -41,7 +44,8 @@ func (s *scope) readTest(d *directive) (t test, err error) {
 	case !strings.HasPrefix(t.word, "$") || variable.FindString(t.word) != t.word || len(words) != 1 && len(words) != 3:
 		return t, errors.New("expected a variable with =, ~ or ~* and a text, or -f, -d or -e and a file")
 	case len(words) == 3 && (t.op == "~" || t.op == "~*"):
-		if t.pattern, err = readPattern(t.text, t.op == "~*"); err == nil && t.not && t.pattern.except != "" {
+		t.pattern, err = readPattern(t.text, t.op == "~*")
+		if err == nil && t.not && t.pattern.except != "" {
 			err = errors.New("expected no lookahead after !~")
 		}
 		t.op = "~"
@@ -51,7 +55,8 @@ func (s *scope) readTest(d *directive) (t test, err error) {
 	if err != nil {
 		return t, err
 	}
-	if t.subject, err = s.expand(t.word); err == nil && t.op == "=" && variable.MatchString(t.text) {
+	t.subject, err = s.expand(t.word)
+	if err == nil && t.op == "=" && variable.MatchString(t.text) {
 		err = s.compareWithVariable(&t)
 	}
 	if strings.HasPrefix(t.word, "$cookie_") {
@@ -67,7 +72,8 @@ func (s *scope) readTest(d *directive) (t test, err error) {
 func (s *scope) compareWithVariable(t *test) error {
 	value, err := s.expand(t.text)
 	text, rest := literal(value)
-	if t.text = text; err == nil && rest != "" {
+	t.text = text
+	if err == nil && rest != "" {
 		err = errors.New("the proxy can't compare two variables")
 	}
 	return err
@@ -85,8 +91,10 @@ func (t test) conditions(groups bool) []model.Condition {
 	if t.op == "~" {
 		c.Patterns = t.pattern.globs()
 	}
-	if name, ok := strings.CutPrefix(string(t.subject), "{header."); ok && strings.HasPrefix(t.word, "$http_") {
-		c.On, c.Name = model.Header, strings.TrimSuffix(name, "}")
+	name, ok := strings.CutPrefix(string(t.subject), "{header.")
+	if ok && strings.HasPrefix(t.word, "$http_") {
+		c.On = model.Header
+		c.Name = strings.TrimSuffix(name, "}")
 	}
 	c.IgnoreCase = t.pattern.fold && (c.On == model.Header || c.On == model.Query)
 	// nginx reads a missing header as an empty one, and minds the case of all texts.

@@ -65,11 +65,13 @@ func (s *scope) params(f *model.FastCGI) error {
 	for _, d := range s.at.settings.lists["fastcgi_param"] {
 		p := model.Param{Name: d.arg(0), NotEmpty: d.arg(2) != ""}
 		f.Params = slices.DeleteFunc(f.Params, func(have model.Param) bool { return have.Name == p.Name })
-		if d.Translate(); usualParams[p.Name] == d.arg(1) && d.arg(1) != "" && (p.Name != "DOCUMENT_ROOT" || path.Clean(string(root)) == f.Root) {
+		d.Translate()
+		if usualParams[p.Name] == d.arg(1) && d.arg(1) != "" && (p.Name != "DOCUMENT_ROOT" || path.Clean(string(root)) == f.Root) {
 			continue
 		}
 		value, err := s.expand(d.arg(1))
-		switch p.Value = s.need(value); {
+		p.Value = s.need(value)
+		switch {
 		case !httpguts.ValidHeaderFieldName(p.Name):
 			d.Refuse("%q: expected the name of a parameter", p.Name)
 		case err != nil && p.Name == "SCRIPT_FILENAME":

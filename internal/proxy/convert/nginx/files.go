@@ -101,7 +101,8 @@ func (s *scope) localFolder(a *model.Actions) (string, error) {
 		return "", errors.New("after a rewrite with break, expected a root without variables")
 	case set.hasAlias() && rest == "" && l.kind != "~" && l.kind != "=":
 		a.ReplacePrefix = &model.Prefix{From: l.text, To: "/"}
-		if info, err := os.Stat(text); err == nil && !info.IsDir() || err != nil && path.Ext(text) != "" && path.Ext(l.text) != "" {
+		info, err := os.Stat(text)
+		if err == nil && !info.IsDir() || err != nil && path.Ext(text) != "" && path.Ext(l.text) != "" {
 			a.ReplacePrefix.To += path.Base(text)
 			return path.Dir(text), nil
 		} else if !strings.HasSuffix(l.text, "/") {
@@ -135,13 +136,15 @@ func (sv *server) files(l *location, s *scope, a *model.Actions) bool {
 	if set.defaultType != "application/octet-stream" {
 		f.DefaultType = set.defaultType
 	}
-	if f.Listing = set.on("autoindex"); f.Listing {
+	f.Listing = set.on("autoindex")
+	if f.Listing {
 		set.use("autoindex").Note("Drover's list has another look")
 	}
 	if set.use("etag").arg(0) == "off" {
 		a.ResponseHeaders = append(a.ResponseHeaders, model.HeaderEdit{Op: model.Remove, Name: "ETag"})
 	}
-	a.Files, a.Transfer.ClientWrite = f, set.use("send_timeout").time()
+	a.Files = f
+	a.Transfer.ClientWrite = set.use("send_timeout").time()
 	set.types(a)
 	f.RerouteIndex = moved || a.Rewrite == "" // otherwise the path is no longer one of the site
 	if !f.RerouteIndex && slices.ContainsFunc(set.lists["index"], func(d *directive) bool { return strings.Contains(strings.Join(d.args, " "), ".php") }) &&
@@ -160,7 +163,8 @@ func shareFiles(site *model.Site) {
 	}
 	for i := range site.Rules {
 		if a := &site.Rules[i].Actions; files != nil && reflect.DeepEqual(a.Files, files) {
-			site.Default.Files, a.Files = files, nil
+			site.Default.Files = files
+			a.Files = nil
 		}
 	}
 }
@@ -200,7 +204,8 @@ func (s *settings) types(a *model.Actions) {
 		for _, e := range d.block {
 			t := model.MediaType{Type: e.name, Extensions: strings.Fields(strings.ToLower(strings.Join(e.args, " ")))}
 			t.Extensions = slices.DeleteFunc(t.Extensions, func(text string) bool { return strings.ContainsAny(text, "./") }) // nginx never finds them
-			if standard = standard || e.name == standardTypes; len(t.Extensions) > 0 && !isMediaType(t.Type) {
+			standard = standard || e.name == standardTypes
+			if len(t.Extensions) > 0 && !isMediaType(t.Type) {
 				e.Refuse("expected a media type such as text/html")
 			} else if len(t.Extensions) > 0 {
 				a.Files.Types = append(a.Files.Types, t)

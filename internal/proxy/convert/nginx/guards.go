@@ -25,7 +25,9 @@ func access(list []*directive, g *model.Guards) bool {
 		network, ok := convert.Network(strings.Replace(d.arg(0), "unix:", "0.0.0.0", 1)) // the address of a Unix socket's clients
 		switch {
 		case d.arg(0) == "all":
-			allowed, denied, denyRest = netipx.IPSetBuilder{}, netipx.IPSetBuilder{}, d.name == "deny"
+			allowed = netipx.IPSetBuilder{}
+			denied = netipx.IPSetBuilder{}
+			denyRest = d.name == "deny"
 		case !ok:
 			d.Close("%q: expected an address, a network or all", d.arg(0))
 			return false
@@ -39,8 +41,11 @@ func access(list []*directive, g *model.Guards) bool {
 	}
 	if !denyRest {
 		g.Deny = prefixes(&denied)
-	} else if g.Allow = prefixes(&allowed); g.Allow == nil {
-		g.Deny = convert.Everyone
+	} else {
+		g.Allow = prefixes(&allowed)
+		if g.Allow == nil {
+			g.Deny = convert.Everyone
+		}
 	}
 	return true
 }
@@ -68,7 +73,8 @@ func (im *importer) readZone(d *directive) {
 			rate.Zone, _, _ = strings.Cut(rest, ":")
 		} else if rest, ok := strings.CutPrefix(arg, "rate="); ok {
 			count, unit, _ := strings.Cut(rest, "r/")
-			if rate.Requests, _ = number(count, 1, 1_000_000); unit == "m" {
+			rate.Requests, _ = number(count, 1, 1_000_000)
+			if unit == "m" {
 				rate.Per = time.Minute
 			}
 		}
@@ -91,7 +97,10 @@ func (im *importer) otherGuard(s *settings, d *directive) {
 	if d.name == "limit_conn" && err == nil && im.perClient[d.arg(0)] && !s.inLocation {
 		im.Config.MaxClientRequests = min(most, cmp.Or(im.Config.MaxClientRequests, most))
 		d.Note("the smallest such limit counts for all sites, and Drover answers 429 above it")
-	} else if s.guards[d.name] = d.arg(0) != "off" || d.name == "limit_conn"; s.guards[d.name] {
-		d.Close("Drover lacks this guard")
+	} else {
+		s.guards[d.name] = d.arg(0) != "off" || d.name == "limit_conn"
+		if s.guards[d.name] {
+			d.Close("Drover lacks this guard")
+		}
 	}
 }

@@ -23,7 +23,8 @@ func (s *scope) requestHeaders(list []*directive, a *model.Actions) (ownHost boo
 	seen := map[string]bool{}
 	for _, d := range list {
 		name := strings.ToLower(d.arg(0))
-		if d.Translate(); name == "connection" || name == "upgrade" {
+		d.Translate()
+		if name == "connection" || name == "upgrade" {
 			continue // Drover passes WebSocket upgrades by itself, and keepsConnections has read the rest
 		}
 		e, err := s.edit(d, model.Set)
@@ -62,7 +63,8 @@ func (s *settings) hideHeaders(module string, a *model.Actions) {
 		d.Translate()
 	}
 	for _, d := range s.lists[module+"_hide_header"] {
-		switch d.Translate(); {
+		d.Translate()
+		switch {
 		case framing(d.arg(0)) || !httpguts.ValidHeaderFieldName(d.arg(0)):
 			d.Refuse("%q: expected the name of a header that may be removed", d.arg(0))
 		case !slices.ContainsFunc(passed, func(p *directive) bool { return strings.EqualFold(p.arg(0), d.arg(0)) }):

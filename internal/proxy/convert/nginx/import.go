@@ -35,7 +35,8 @@ func Import(file, text string) (*convert.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	root, where := &directive{block: top}, inHTTP
+	root := &directive{block: top}
+	where := inHTTP
 	if slices.ContainsFunc(top, func(d *directive) bool { return d.name == "http" || d.name == "events" || d.name == "stream" }) {
 		where = inMain
 	}

@@ -26,7 +26,8 @@ func (sv *server) limits(s *scope) (list []limit, ok bool) {
 	set := &s.at.settings
 	for _, d := range set.lists["limit_req"] {
 		var z zone
-		burst, delays := 0, true
+		burst := 0
+		delays := true
 		for _, arg := range d.args {
 			switch key, value, _ := strings.Cut(arg, "="); key {
 			case "zone":
@@ -46,10 +47,12 @@ func (sv *server) limits(s *scope) (list []limit, ok bool) {
 			d.Close("Drover has one limit in a block, and a request could count for two")
 			return nil, false
 		}
-		if z.rate.Burst = burst + 1; sv.rates[z.rate] == nil {
+		z.rate.Burst = burst + 1
+		if sv.rates[z.rate] == nil {
 			sv.rates[z.rate] = &z.rate
 		}
-		if list = append(list, limit{sv.rates[z.rate], s.need(key)}); delays && burst > 0 {
+		list = append(list, limit{sv.rates[z.rate], s.need(key)})
+		if delays && burst > 0 {
 			d.Note("Drover passes a burst at once, and answers 429 above it")
 		} else if set.use("limit_req_status").arg(0) != "429" {
 			d.Note("Drover answers 429 above the limit")
@@ -83,7 +86,8 @@ func (t *tables) exclude(a, b model.Template) bool {
 func limited(r model.Rule, limits []limit) (rules []model.Rule) {
 	for _, l := range limits {
 		own := r
-		if own.Guards.Limit = l.Limit; l.key == clientIP {
+		own.Guards.Limit = l.Limit
+		if l.key == clientIP {
 			return []model.Rule{own}
 		}
 		own.When = append([]model.Condition{{On: model.Value, Name: string(l.key)}}, r.When...)

@@ -36,9 +36,12 @@ func (sv *server) readLocations(list []*directive, parent settings) (locations [
 			continue
 		}
 		sv.readLocation(l, parent)
-		if d.Translate(); err != nil {
+		d.Translate()
+		if err != nil {
 			d.Close("%v", err)
-			l.settings.closed, l.nested, l.script = true, nil, nil
+			l.settings.closed = true
+			l.nested = nil
+			l.script = nil
 		}
 		if l.kind == "@" {
 			sv.named = append(sv.named, l)
@@ -74,13 +77,16 @@ func (sv *server) readLocation(l *location, parent settings) {
 		}
 	}
 	parent.inLocation = true
-	if l.settings = sv.importer.settings(parent, rest); l.settings.root != parent.root {
+	l.settings = sv.importer.settings(parent, rest)
+	if l.settings.root != parent.root {
 		l.settings.rootOf = l
 	}
 	l.nested = sv.readLocations(nested, l.settings)
 	if slices.ContainsFunc(l.nested, func(n *location) bool { return n.kind == "^~" || l.kind == "~" && n.kind != "~" }) {
 		l.Close("the proxy can't try the locations in it in the same order")
-		l.settings.closed, l.nested, l.script = true, nil, nil
+		l.settings.closed = true
+		l.nested = nil
+		l.script = nil
 	}
 }
 
@@ -100,14 +106,17 @@ func (d *directive) locationPath() (kind, text string) {
 // readPath parses the arguments. With an error, the conditions match more paths than nginx does.
 func (l *location) readPath() (possible bool, err error) {
 	kind, text := l.locationPath()
-	l.kind, l.text = strings.TrimSuffix(kind, "*"), text
+	l.kind = strings.TrimSuffix(kind, "*")
+	l.text = text
 	globs := []string{route.QuoteGlob(text)}
 	switch {
 	case kind == "" && len(text) > 1 && text[0] == '@':
-		l.kind, l.text = "@", labelOf(text)
+		l.kind = "@"
+		l.text = labelOf(text)
 		return true, nil
 	case l.kind == "~":
-		if l.pattern, err = readPattern(text, kind == "~*"); err == nil {
+		l.pattern, err = readPattern(text, kind == "~*")
+		if err == nil {
 			l.path = l.pattern.on(cleanPath, l.pattern.usedIn(l.directive))
 			return true, nil
 		}
@@ -165,7 +174,8 @@ func order(level []*location, outer []model.Condition) (final, others []entry) {
 	for _, l := range level {
 		bare, slash := strings.CutSuffix(l.text, "/")
 		named := slices.ContainsFunc(level, func(other *location) bool { return other.kind != "~" && other.text == bare })
-		if path, ok := convert.Path(false, route.QuoteGlob(bare)); ok && slash && l.kind != "~" && l.pass != nil && !named {
+		path, ok := convert.Path(false, route.QuoteGlob(bare))
+		if ok && slash && l.kind != "~" && l.pass != nil && !named {
 			add(&final, l, true, path)
 		}
 	}

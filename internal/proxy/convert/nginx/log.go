@@ -32,7 +32,8 @@ func (im *importer) accessLog(http []*directive) {
 			continue
 		}
 		im.Config.AccessLog.Path = file
-		if d.Translate(); strings.Contains(strings.Join(d.args, " "), " if=") {
+		d.Translate()
+		if strings.Contains(strings.Join(d.args, " "), " if=") {
 			d.Note("Drover logs every request")
 		}
 		if i := slices.IndexFunc(http, func(f *directive) bool { return f.name == "log_format" && f.arg(0) == d.arg(1) }); i >= 0 {
@@ -45,9 +46,11 @@ func (im *importer) accessLog(http []*directive) {
 func logFormat(d *directive, log *model.AccessLog) {
 	words := d.args[1:]
 	if escape, ok := strings.CutPrefix(words[0], "escape="); ok {
-		log.JSON, words = escape == "json", words[1:]
+		log.JSON = escape == "json"
+		words = words[1:]
 	}
-	text, last := strings.Join(words, ""), 0
+	text := strings.Join(words, "")
+	last := 0
 	for _, at := range variable.FindAllStringIndex(text, -1) {
 		name := variableName(text[at[0]:at[1]])
 		value, ok := logVariables[name]
@@ -58,7 +61,8 @@ func logFormat(d *directive, log *model.AccessLog) {
 			value = "-"
 			d.Note("Drover writes - for what it does not know, such as $" + name)
 		}
-		log.Format, last = log.Format+route.QuoteTemplate(text[last:at[0]])+value, at[1]
+		log.Format = log.Format + route.QuoteTemplate(text[last:at[0]]) + value
+		last = at[1]
 	}
 	log.Format += route.QuoteTemplate(text[last:])
 	if _, err := route.ParseLogFormat(log.Format); err != nil || log.Format == "" {

@@ -35,7 +35,8 @@ type table struct {
 // add returns the variable of a map, whose name it changes if that is taken.
 func (t *tables) add(name string, m model.Map, block *directive) model.Template {
 	for n := 1; ; n++ {
-		if m.Name = name; n > 1 {
+		m.Name = name
+		if n > 1 {
 			m.Name = fmt.Sprint(name, "-", n)
 		}
 		have := t.find(m.Name)
@@ -127,18 +128,22 @@ func (t *tables) moves(text model.Template) bool {
 
 // table translates the block that defines a variable.
 func (s *scope) table(name string, d *directive) (model.Template, error) {
-	if s.cases += len(d.block) + 1; s.cases > maxCases || slices.Contains(s.open, name) {
+	s.cases += len(d.block) + 1
+	if s.cases > maxCases || slices.Contains(s.open, name) {
 		return "", fmt.Errorf("$%s depends on itself, or on more than %d lines", name, maxCases)
 	}
 	s.open = append(s.open, name)
 	defer func() { s.open = s.open[:len(s.open)-1] }()
-	inner, of := *s, "$remote_addr"
-	if inner.match("", pattern{}); len(d.args) == 2 {
+	inner := *s
+	of := "$remote_addr"
+	inner.match("", pattern{})
+	if len(d.args) == 2 {
 		of = d.arg(0)
 	}
 	var m model.Map
 	var err error
-	switch m.Of, err = inner.expand(of); {
+	m.Of, err = inner.expand(of)
+	switch {
 	case err != nil:
 	case d.name == "map":
 		err = inner.mapCases(d, &m)
@@ -158,7 +163,9 @@ func (s *scope) mapCases(d *directive, m *model.Map) (err error) {
 	var ranks [expression + 1][]model.Case
 	hostnames := false
 	for _, e := range d.block {
-		own, c, rank := *s, model.Case{Pattern: route.QuoteGlob(strings.TrimPrefix(e.name, `\`)), IgnoreCase: true}, exactName
+		own := *s
+		c := model.Case{Pattern: route.QuoteGlob(strings.TrimPrefix(e.name, `\`)), IgnoreCase: true}
+		rank := exactName
 		if text, ok := strings.CutPrefix(e.name, "~"); ok {
 			text, fold := strings.CutPrefix(text, "*")
 			p, err := readPattern(text, fold)
@@ -166,7 +173,8 @@ func (s *scope) mapCases(d *directive, m *model.Map) (err error) {
 				return cmp.Or(err, errors.New("only its last line can have a lookahead"))
 			}
 			own.match(m.Of, p)
-			c, rank = model.Case{Pattern: p.text, Regex: true, IgnoreCase: fold}, expression
+			c = model.Case{Pattern: p.text, Regex: true, IgnoreCase: fold}
+			rank = expression
 			ranks[rank] = append(ranks[rank], p.cases("", m.Default)[:min(1, len(p.except))]...)
 		}
 		if c.Value, err = own.expand(e.arg(0)); err != nil {
@@ -187,11 +195,14 @@ func (s *scope) mapCases(d *directive, m *model.Map) (err error) {
 		case c.Regex || !hostnames:
 		case strings.HasPrefix(e.name, "."):
 			ranks[exactName] = append(ranks[exactName], model.Case{Pattern: c.Pattern[1:], IgnoreCase: true, Value: c.Value})
-			c.Pattern, rank = "*"+c.Pattern, leadingStar
+			c.Pattern = "*" + c.Pattern
+			rank = leadingStar
 		case strings.HasPrefix(e.name, "*."):
-			c.Pattern, rank = "*"+route.QuoteGlob(e.name[1:]), leadingStar
+			c.Pattern = "*" + route.QuoteGlob(e.name[1:])
+			rank = leadingStar
 		case strings.HasSuffix(e.name, ".*"):
-			c.Pattern, rank = route.QuoteGlob(e.name[:len(e.name)-1])+"*", trailingStar
+			c.Pattern = route.QuoteGlob(e.name[:len(e.name)-1]) + "*"
+			rank = trailingStar
 		}
 		c.IgnoreCase = c.IgnoreCase && strings.ToLower(c.Pattern) != strings.ToUpper(c.Pattern)
 		ranks[rank] = append(ranks[rank], c)
@@ -208,8 +219,11 @@ func geoCases(d *directive, m *model.Map) error {
 	for _, e := range d.block {
 		if network, ok := convert.Network(e.name); ok {
 			m.Cases = append(m.Cases, model.Case{Networks: []netip.Prefix{network}, Value: route.QuoteTemplate(e.arg(0))})
-		} else if m.Default = route.QuoteTemplate(e.arg(0)); e.name != "default" {
-			return fmt.Errorf("%q: expected a network or default", e.name)
+		} else {
+			m.Default = route.QuoteTemplate(e.arg(0))
+			if e.name != "default" {
+				return fmt.Errorf("%q: expected a network or default", e.name)
+			}
 		}
 	}
 	slices.Reverse(m.Cases)

@@ -31,7 +31,8 @@ const (
 func (n hostName) ranks() (nginx, drover []int) {
 	switch suffix := strings.TrimPrefix(n.glob, "*."); {
 	case strings.ContainsAny(suffix, `*?[\`):
-		nginx, drover = []int{trailingStar, -len(n.glob)}, []int{trailingStar}
+		nginx = []int{trailingStar, -len(n.glob)}
+		drover = []int{trailingStar}
 	case suffix != n.glob:
 		nginx = []int{leadingStar, -len(n.glob)}
 		drover = nginx

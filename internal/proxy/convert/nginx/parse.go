@@ -106,13 +106,16 @@ func (s *scanner) next() (word string, mark byte, err error) {
 	if s.text == "" {
 		return "", '$', nil
 	}
-	first, i, stops := s.text[0], 0, " \t\r\n;{"
+	first := s.text[0]
+	i := 0
+	stops := " \t\r\n;{"
 	switch first {
 	case ';', '{', '}':
 		s.skip(1)
 		return "", first, nil
 	case '"', '\'':
-		i, stops = 1, string(first)
+		i = 1
+		stops = string(first)
 	}
 	start := i
 	for ; i < len(s.text) && strings.IndexByte(stops, s.text[i]) < 0; i++ {
@@ -131,7 +134,8 @@ func (s *scanner) next() (word string, mark byte, err error) {
 	if i > maxWord || strings.Contains(word, "\x00") {
 		return "", 0, s.errorf("expected a word of at most %d bytes, without NUL", maxWord)
 	}
-	if s.skip(i + start); start == 1 && strings.IndexAny(s.text, " \t\r\n;{)") != 0 {
+	s.skip(i + start)
+	if start == 1 && strings.IndexAny(s.text, " \t\r\n;{)") != 0 {
 		return "", 0, s.errorf("expected a blank or ; after the closing quote")
 	}
 	return word, 0, nil
@@ -168,14 +172,17 @@ func (p *parser) block(s *scanner, depth int, last byte) (list []*directive, err
 			if err != nil {
 				return nil, err
 			}
-			list, d = append(list, included...), nil
+			list = append(list, included...)
+			d = nil
 		default:
-			if d.opens = mark == '{'; d.opens {
+			d.opens = mark == '{'
+			if d.opens {
 				if d.block, err = p.block(s, depth+1, '}'); err != nil {
 					return nil, err
 				}
 			}
-			list, d = append(list, d), nil
+			list = append(list, d)
+			d = nil
 		}
 	}
 }
@@ -193,8 +200,10 @@ func (p *parser) include(d *directive, depth int) (list []*directive, err error)
 	}
 	for _, file := range files {
 		text, err := readRegular(file)
-		if standard, ok := standardFiles[filepath.Base(file)]; ok && (errors.Is(err, fs.ErrNotExist) || filepath.Base(file) == "mime.types") {
-			text, err = standard, nil
+		standard, ok := standardFiles[filepath.Base(file)]
+		if ok && (errors.Is(err, fs.ErrNotExist) || filepath.Base(file) == "mime.types") {
+			text = standard
+			err = nil
 		}
 		if err != nil {
 			d.Refuse("%v", err)
@@ -220,7 +229,9 @@ func readRegular(file string) (string, error) {
 }
 
 func (p *parser) file(name, text string, depth int) ([]*directive, error) {
-	if p.bytes, p.files = p.bytes+len(text), p.files+1; p.bytes > convert.MaxInput || p.files > maxFiles {
+	p.bytes = p.bytes + len(text)
+	p.files = p.files + 1
+	if p.bytes > convert.MaxInput || p.files > maxFiles {
 		return nil, fmt.Errorf("%s: the includes add up to more than %d MiB or %d files", name, convert.MaxInput>>20, maxFiles)
 	}
 	return p.block(&scanner{file: name, text: text, line: 1}, depth, '$')

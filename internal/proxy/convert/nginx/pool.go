@@ -36,7 +36,8 @@ var protocolOf = map[string]model.Protocol{"proxy": model.HTTP1, "grpc": model.H
 // poolKey returns the key for a server that a module talks to: proxy, grpc or fastcgi.
 func (im *importer) poolKey(s *settings, module, target string, tls bool) poolKey {
 	k := poolKey{target: target, protocol: protocolOf[module], tls: tls, next: "error timeout", reuse: s.keepsConnections(module)}
-	if k.connect = s.use(module + "_connect_timeout").time(); k.connect > longestConnect {
+	k.connect = s.use(module + "_connect_timeout").time()
+	if k.connect > longestConnect {
 		k.connect = longestConnect
 		s.use(module + "_connect_timeout").Note("Drover waits 4294 s at most")
 	}
@@ -50,9 +51,11 @@ func (im *importer) poolKey(s *settings, module, target string, tls bool) poolKe
 	if !tls {
 		return k
 	}
-	k.sni, k.serverTLS.Insecure = s.on(module+"_ssl_server_name"), !s.on(module+"_ssl_verify")
+	k.sni = s.on(module + "_ssl_server_name")
+	k.serverTLS.Insecure = !s.on(module + "_ssl_verify")
 	if d := s.use(module + "_ssl_name"); d != nil && d.arg(0) != "$proxy_host" {
-		if k.serverTLS.Name = d.arg(0); strings.Contains(d.arg(0), "$") {
+		k.serverTLS.Name = d.arg(0)
+		if strings.Contains(d.arg(0), "$") {
 			k.serverTLS.Name = ""
 			d.Refuse("expected a name without variables")
 		}
@@ -88,9 +91,11 @@ func (im *importer) pool(k poolKey) (string, error) {
 	if name, ok := im.pools[k]; ok {
 		return name, nil
 	}
-	p, name := proxyconf.NewPool(k.target), k.target
+	p := proxyconf.NewPool(k.target)
+	name := k.target
 	if u != nil {
-		if p = u.Pool; len(p.Servers) == 0 {
+		p = u.Pool
+		if len(p.Servers) == 0 {
 			return "", errors.New("the upstream has no server that Drover can use")
 		}
 	} else {
@@ -98,7 +103,9 @@ func (im *importer) pool(k poolKey) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if p.Servers, name = []model.Server{s}, s.Host; s.Socket != "" {
+		p.Servers = []model.Server{s}
+		name = s.Host
+		if s.Socket != "" {
 			p.Name = strings.TrimSuffix(path.Base(s.Socket), ".sock")
 		}
 	}
@@ -108,7 +115,8 @@ func (im *importer) pool(k poolKey) (string, error) {
 		u.hash.Refuse("in a stream, expected $remote_addr")
 	}
 	if k.tls {
-		if p.TLS = new(k.serverTLS); !p.TLS.Insecure || k.sni && u != nil {
+		p.TLS = new(k.serverTLS)
+		if !p.TLS.Insecure || k.sni && u != nil {
 			p.TLS.Name = cmp.Or(p.TLS.Name, name)
 		}
 	}
@@ -118,7 +126,9 @@ func (im *importer) pool(k poolKey) (string, error) {
 	if k.protocol == model.HTTP2 {
 		p.Reuse.MaxRequests = 0
 	}
-	p.Protocol, p.SendProxy, p.ConnectTimeout = k.protocol, k.sendProxy, cmp.Or(k.connect, p.ConnectTimeout)
+	p.Protocol = k.protocol
+	p.SendProxy = k.sendProxy
+	p.ConnectTimeout = cmp.Or(k.connect, p.ConnectTimeout)
 	k.setRetries(&p)
 	im.pools[k] = im.AddPool(p)
 	return im.pools[k], nil
@@ -144,7 +154,8 @@ func (k poolKey) setRetries(p *model.Pool) {
 	for _, word := range slices.Compact(slices.Sorted(strings.FieldsSeq(k.next))) {
 		p.RetryWhen = append(p.RetryWhen, failuresOf[word]...)
 		if status, err := number(strings.TrimPrefix(word, "http_"), 400, 599); err == nil {
-			if p.RetryOn = append(p.RetryOn, status); status > 404 {
+			p.RetryOn = append(p.RetryOn, status)
+			if status > 404 {
 				counted = append(counted, status)
 			}
 		}
@@ -152,16 +163,21 @@ func (k poolKey) setRetries(p *model.Pool) {
 	if p.Passive != nil {
 		p.Passive = &model.Passive{Failures: p.Passive.Failures, Time: p.Passive.Time, Statuses: counted}
 	}
-	if p.Retries = min(max(len(p.Servers)-1, 1), 100); k.tries > 0 {
+	p.Retries = min(max(len(p.Servers)-1, 1), 100)
+	if k.tries > 0 {
 		p.Retries = min(p.Retries, k.tries-1)
 	}
 	switch {
 	case strings.Contains(k.next, "off"):
-		p.Retries, p.RetryWhen, p.RetryOn = 0, nil, nil
+		p.Retries = 0
+		p.RetryWhen = nil
+		p.RetryOn = nil
 	case len(p.Servers) == 1 || k.stream:
-		p.RetryWhen, p.RetryOn = nil, nil
+		p.RetryWhen = nil
+		p.RetryOn = nil
 	default:
-		if p.RetryMethods = model.Idempotent; strings.Contains(k.next, "non_idempotent") {
+		p.RetryMethods = model.Idempotent
+		if strings.Contains(k.next, "non_idempotent") {
 			p.RetryMethods = model.AllMethods
 		}
 		if p.RetryWhen == nil {
@@ -173,7 +189,8 @@ func (k poolKey) setRetries(p *model.Pool) {
 // transfer returns how a module moves the bodies of a location.
 func (s *settings) transfer(module string) model.Transfer {
 	t := model.Transfer{ServerRead: s.use(module + "_read_timeout").time(), ServerWrite: s.use(module + "_send_timeout").time()}
-	if t.Tunnel = t.ServerRead; module != "proxy" {
+	t.Tunnel = t.ServerRead
+	if module != "proxy" {
 		t.Tunnel = 0
 	} else if d := s.use("proxy_request_buffering"); d.arg(0) != "off" {
 		t.BufferRequests = new(true)
@@ -187,7 +204,8 @@ func (s *settings) transfer(module string) model.Transfer {
 	if s.use(module+"_buffering").arg(0) == "off" {
 		t.BufferResponses = new(false)
 	}
-	t.ClientRead, t.ClientWrite = s.use("client_body_timeout").time(), s.use("send_timeout").time()
+	t.ClientRead = s.use("client_body_timeout").time()
+	t.ClientWrite = s.use("send_timeout").time()
 	if s.on("underscores_in_headers") || s.use("ignore_invalid_headers").arg(0) == "off" {
 		t.AllHeaders = new(true)
 	}

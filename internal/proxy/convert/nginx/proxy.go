@@ -16,14 +16,16 @@ func (l *location) module() string { return strings.TrimSuffix(l.pass.name, "_pa
 
 // pass translates a location that a server answers. It returns false if it can't.
 func (sv *server) pass(l *location, s *scope, a *model.Actions) bool {
-	set, module := &l.settings, l.module()
+	set := &l.settings
+	module := l.module()
 	address, err := s.expand(l.pass.arg(0))
 	if err == nil && module == "fastcgi" {
 		err = sv.fastCGI(address, s, a)
 	} else if err == nil {
 		err = sv.proxy(address, s, a)
 	}
-	if l.pass.Translate(); err != nil {
+	l.pass.Translate()
+	if err != nil {
 		l.pass.Close("%v", err)
 		return false
 	}
@@ -58,10 +60,12 @@ func (sv *server) splitByServer(s scope, r model.Rule) bool {
 			s.at.pass.Close("expected fixed addresses in the map")
 			break
 		}
-		own, rule := s, r
+		own := s
+		rule := r
 		own.define(name, value)
 		rule.When = append([]model.Condition{{On: model.Value, Name: string(t), Patterns: []string{route.QuoteGlob(text)}}}, r.When...)
-		if seen = append(seen, value); text != "" {
+		seen = append(seen, value)
+		if text != "" {
 			sv.content(s.at, own, rule)
 		}
 	}
@@ -69,7 +73,8 @@ func (sv *server) splitByServer(s scope, r model.Rule) bool {
 	if s.at.pass.Closed {
 		rest = convert.Forbidden(r.At, r.When)
 	}
-	if s.at.pass.Translate(); s.at.pass.Closed || slices.Contains(seen, "") {
+	s.at.pass.Translate()
+	if s.at.pass.Closed || slices.Contains(seen, "") {
 		sv.rules = append(sv.rules, rest)
 	}
 	return true
@@ -86,9 +91,11 @@ func readURL(address model.Template, grpc bool) (u passURL, err error) {
 	text, rest := literal(address)
 	scheme, after, ok := strings.Cut(text, "://")
 	if grpc && !ok {
-		scheme, after = "grpc", text
+		scheme = "grpc"
+		after = text
 	}
-	if scheme = strings.ToLower(scheme); grpc {
+	scheme = strings.ToLower(scheme)
+	if grpc {
 		scheme = strings.Replace(scheme, "grpc", "http", 1)
 	}
 	path := ""
@@ -118,7 +125,8 @@ func (u passURL) host() string {
 }
 
 func (sv *server) proxy(address model.Template, s *scope, a *model.Actions) error {
-	l, module := s.at, s.at.module()
+	l := s.at
+	module := s.at.module()
 	u, err := readURL(address, module == "grpc")
 	if err != nil {
 		return err
@@ -180,7 +188,8 @@ func (sv *server) locations(s *scope, standard model.Prefix, a *model.Actions) {
 		to, bad := own.expand(ownOrigin.ReplaceAllString(d.arg(1), "/"))
 		fromText, fromRest := literal(from)
 		toText, toRest := literal(to)
-		switch d.Translate(); {
+		d.Translate()
+		switch {
 		case len(d.args) == 1 && d.arg(0) == "default":
 			a.Locations = append(a.Locations, standard)
 		case len(d.args) == 1:

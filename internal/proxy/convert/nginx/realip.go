@@ -52,11 +52,13 @@ func (im *importer) knowsClient(s *settings) bool {
 
 // setRealIP applies a directive of the realip module.
 func (im *importer) setRealIP(r *realIP, d *directive) error {
-	switch value := d.arg(0); d.name {
+	value := d.arg(0)
+	switch d.name {
 	case "real_ip_recursive":
 		r.recursive = value == "on"
 	case "real_ip_header":
-		if r.forwardedFor = true; strings.EqualFold(value, "CF-Connecting-IP") {
+		r.forwardedFor = true
+		if strings.EqualFold(value, "CF-Connecting-IP") {
 			d.Note("Drover reads X-Forwarded-For, which Cloudflare sends too")
 		} else if !strings.EqualFold(value, "X-Forwarded-For") {
 			return errors.New("the proxy reads the client's address only from X-Forwarded-For")
@@ -66,7 +68,8 @@ func (im *importer) setRealIP(r *realIP, d *directive) error {
 		if !ok {
 			return fmt.Errorf("%q: expected a network", value)
 		}
-		if r.from = append(r.from, d); !slices.Contains(im.Config.TrustedProxies, network) {
+		r.from = append(r.from, d)
+		if !slices.Contains(im.Config.TrustedProxies, network) {
 			im.Config.TrustedProxies = append(im.Config.TrustedProxies, network)
 		}
 		d.Note("all sites trust the X-Forwarded-For of this network, as with real_ip_recursive")

@@ -28,14 +28,17 @@ func (sv *server) tryFiles(l *location, s *scope, a *model.Actions) bool {
 		return true
 	}
 	err := sv.setTryFiles(l, s, a)
-	if l.try.Translate(); err != nil {
+	l.try.Translate()
+	if err != nil {
 		l.try.Close("%v", err)
 	}
 	return err == nil
 }
 
 func (sv *server) setTryFiles(l *location, s *scope, a *model.Actions) (err error) {
-	t, names, last := &model.TryFiles{}, l.try.args[:len(l.try.args)-1], l.try.args[len(l.try.args)-1]
+	t := &model.TryFiles{}
+	names := l.try.args[:len(l.try.args)-1]
+	last := l.try.args[len(l.try.args)-1]
 	if status, ok := strings.CutPrefix(last, "="); ok {
 		t.Status, err = number(status, 200, 599)
 	} else {
@@ -43,17 +46,20 @@ func (sv *server) setTryFiles(l *location, s *scope, a *model.Actions) (err erro
 	}
 	if err == nil && a.Files == nil && a.FastCGI == nil {
 		var own model.Actions
-		if t.Root, err = s.localFolder(&own); own.Rewrite != "" || own.ReplacePrefix != nil || a.ReplacePrefix != nil {
+		t.Root, err = s.localFolder(&own)
+		if own.Rewrite != "" || own.ReplacePrefix != nil || a.ReplacePrefix != nil {
 			err = errors.New("before a server, expected a root without variables, and a URL without a path")
 		}
 	} else if err == nil && a.Files == nil {
-		if t.Root, err = s.localFolder(&model.Actions{}); t.Root == a.FastCGI.Root {
+		t.Root, err = s.localFolder(&model.Actions{})
+		if t.Root == a.FastCGI.Root {
 			t.Root = ""
 		}
 	}
 	for i := 0; i < len(names) && err == nil; i++ {
 		var name model.Template
-		if name, err = s.template(names[i]); !strings.Contains(string(name), "?") && !strings.HasPrefix(names[i], "=") && !strings.HasPrefix(names[i], "@") {
+		name, err = s.template(names[i])
+		if !strings.Contains(string(name), "?") && !strings.HasPrefix(names[i], "=") && !strings.HasPrefix(names[i], "@") {
 			t.Names = append(t.Names, l.triedName(name, a))
 		}
 	}
@@ -94,7 +100,8 @@ func belowVariableRoot(t *model.TryFiles, a *model.Actions) error {
 	for i, name := range t.Names {
 		t.Names[i] = model.Template(folder) + name
 	}
-	a.TryFiles, a.Rewrite = t, ""
+	a.TryFiles = t
+	a.Rewrite = ""
 	return nil
 }
 
@@ -104,10 +111,14 @@ func (sv *server) errorPages(s *scope, a *model.Actions, only int) {
 	intercept := a.Pool != "" && set.on(s.at.module()+"_intercept_errors")
 	for _, d := range set.lists["error_page"] {
 		page, err := sv.errorPage(s, d)
-		if d.Translate(); err != nil {
+		d.Translate()
+		if err != nil {
 			d.Refuse("%v", err)
-		} else if page.Intercept = intercept; page.Statuses != nil && (only == 0 || slices.Contains(page.Statuses, only)) {
-			a.ErrorPages = append(a.ErrorPages, page)
+		} else {
+			page.Intercept = intercept
+			if page.Statuses != nil && (only == 0 || slices.Contains(page.Statuses, only)) {
+				a.ErrorPages = append(a.ErrorPages, page)
+			}
 		}
 	}
 }
@@ -138,7 +149,8 @@ func (sv *server) errorPage(s *scope, d *directive) (page model.ErrorPage, err e
 	if !slices.Contains([]int{301, 303, 307, 308}, page.Status) {
 		page.Status = 0
 	}
-	if page.Redirect, err = s.template(to); err == nil && (to == "" || to[0] == '$' && !isURL(to)) {
+	page.Redirect, err = s.template(to)
+	if err == nil && (to == "" || to[0] == '$' && !isURL(to)) {
 		err = errors.New("expected a path, a named location or a URL")
 	}
 	return page, err

@@ -117,7 +117,8 @@ func (p pattern) on(subject model.Template, groups bool) []model.Condition {
 		if path, ok := convert.Path(p.fold, p.globs()...); ok && (!groups || len(p.groups) == 1) {
 			return []model.Condition{path}
 		}
-		c.On, c.Name = model.Path, ""
+		c.On = model.Path
+		c.Name = ""
 	}
 	if p.except == "" {
 		return []model.Condition{c}

@@ -14,7 +14,8 @@ import (
 // responseActions adds what applies to every response of a location.
 func (sv *server) responseActions(l *location, s scope, a *model.Actions) {
 	set := &l.settings
-	if s.at = l; set.on("gzip") {
+	s.at = l
+	if set.on("gzip") {
 		a.Compress = new(true)
 		for _, name := range strings.Fields("gzip_types gzip_min_length gzip_proxied gzip_disable gzip_vary gzip_http_version") {
 			if d := set.use(name); d != nil && d.arg(0) != "on" && d.arg(0) != "any" {
@@ -22,7 +23,8 @@ func (sv *server) responseActions(l *location, s scope, a *model.Actions) {
 			}
 		}
 	}
-	if d := set.use("charset"); d != nil && !httpguts.ValidHeaderFieldName(d.arg(0)) || strings.Contains(d.arg(0), "$") {
+	d := set.use("charset")
+	if d != nil && !httpguts.ValidHeaderFieldName(d.arg(0)) || strings.Contains(d.arg(0), "$") {
 		d.Refuse("expected a name such as utf-8")
 	} else if d.arg(0) != "off" {
 		a.Charset = d.arg(0)
@@ -74,7 +76,8 @@ func (s *scope) expires(d *directive, a *model.Actions) error {
 		return errors.New("expected a time from now, or a map of such")
 	}
 	e := model.HeaderEdit{Op: model.Set, Name: "Cache-Control", OnSuccess: true}
-	if e.Value, err = s.cacheControl(t); strings.HasPrefix(string(e.Value), "{") {
+	e.Value, err = s.cacheControl(t)
+	if strings.HasPrefix(string(e.Value), "{") {
 		e.Op = model.Add // a Set of nothing would remove the server's
 	}
 	if err == nil && s.need(e.Value) != "" {

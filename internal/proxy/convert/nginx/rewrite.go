@@ -24,7 +24,8 @@ func (s *scope) answer(d *directive, set *settings, a *model.Actions) error {
 		return nil
 	case slices.Contains([]int{301, 302, 303, 307, 308}, status):
 		a.Redirect = &model.Redirect{Status: status}
-		if a.Redirect.To, err = s.template(text); a.Redirect.To == "" && err == nil {
+		a.Redirect.To, err = s.template(text)
+		if a.Redirect.To == "" && err == nil {
 			err = errors.New("expected a URL")
 		}
 		return err
@@ -32,7 +33,8 @@ func (s *scope) answer(d *directive, set *settings, a *model.Actions) error {
 	t, err := s.expand(text)
 	a.Answer = &model.Answer{Status: status, Text: string(s.need(t)), Expand: true}
 	if text, rest := literal(t); rest == "" {
-		a.Answer.Text, a.Answer.Expand = text, false
+		a.Answer.Text = text
+		a.Answer.Expand = false
 	}
 	if text != "" && set.defaultType != "text/plain" {
 		a.Answer.ContentType = set.defaultType
@@ -67,10 +69,13 @@ func (sc *script) rewrite(d *directive, ways []way) ([]way, error) {
 	subject, _ := sc.value("uri")
 	sc.match(subject, p)
 	defer sc.match("", pattern{})
-	to, when := d.arg(1), p.on(subject, p.usedIn(d) || d.arg(2) == "break" && sc.top.pass != nil && p.usedIn(sc.top.pass))
-	if whole := strings.Trim(d.arg(0), "^$"); (whole == "(.*)" || whole == "/(.*)" && strings.Count(to, "$1") == strings.Count(to, "/$1")) &&
+	to := d.arg(1)
+	when := p.on(subject, p.usedIn(d) || d.arg(2) == "break" && sc.top.pass != nil && p.usedIn(sc.top.pass))
+	whole := strings.Trim(d.arg(0), "^$")
+	if (whole == "(.*)" || whole == "/(.*)" && strings.Count(to, "$1") == strings.Count(to, "/$1")) &&
 		(sc.top.pass == nil || !p.usedIn(sc.top.pass)) {
-		to, when = strings.ReplaceAll(to, strings.TrimSuffix(whole, "(.*)")+"$1", "${uri}"), nil
+		to = strings.ReplaceAll(to, strings.TrimSuffix(whole, "(.*)")+"$1", "${uri}")
+		when = nil
 	}
 	inside, rest := narrow(ways, when)
 	uri, err := sc.template(withQuery(to, d.redirects() || subject == cleanPath && !strings.HasSuffix(to, "$request_uri")))
@@ -134,7 +139,8 @@ const doubled = rewritten + "-doubled"
 // join adds the way of a changed path to others. All such ways are one, or each rewrite would need a rule for each before it.
 func join(ways []way, w way) []way {
 	i := slices.IndexFunc(ways, func(have way) bool { return have.changed && len(have.when) == 1 && have.when[0].On == model.Label })
-	if ways = slices.Clone(ways); i < 0 {
+	ways = slices.Clone(ways)
+	if i < 0 {
 		return append(ways, w)
 	}
 	labels := slices.Concat(ways[i].when[0].Patterns, w.when[0].Patterns)
@@ -154,7 +160,8 @@ var prefixRewrite = lazy.Compile(`^\^?(/[\w/-]*?)(/\??)?\(/?\.\*\)\$?$`)
 
 // replacedPrefix translates a rewrite such as "^/api/(.*)$ /$1 break" that matches all paths of a proxied location, or returns nil.
 func (sc *script) replacedPrefix(d *directive) *model.Prefix {
-	l, m := sc.top, prefixRewrite.FindStringSubmatch(d.arg(0))
+	l := sc.top
+	m := prefixRewrite.FindStringSubmatch(d.arg(0))
 	to, ok := strings.CutSuffix(d.arg(1), "$1")
 	if m == nil || !ok || d.arg(2) != "break" || l.pass == nil || l.pass.name != "proxy_pass" || l.kind == "~" || len(l.script) > 1 || l.script[0] != d ||
 		l.try != nil || strings.ContainsAny(to+l.pass.arg(0), "$?") || l.mentions("uri") {

@@ -83,7 +83,8 @@ func (sv *server) translateLocations() {
 		sv.enter(entry{when: []model.Condition{{On: model.Label, Patterns: []string{l.text}}}, location: l}, s)
 	}
 	for _, e := range sv.entries {
-		if sv.enter(e, s); len(e.when) == 0 {
+		sv.enter(e, s)
+		if len(e.when) == 0 {
 			break
 		}
 	}
@@ -159,12 +160,15 @@ func (sv *server) hasPageFor403() bool {
 
 // content completes a rule with the guards of a location, and with what answers there.
 func (sv *server) content(l *location, s scope, r model.Rule) {
-	if s.at = l; sv.splitByServer(s, r) {
+	s.at = l
+	if sv.splitByServer(s, r) {
 		return
 	}
-	set, a := &l.settings, &r.Actions
+	set := &l.settings
+	a := &r.Actions
 	if set.maxBody != sv.settings.maxBody {
-		if r.Guards.MaxBody = set.maxBody; set.maxBody == 0 {
+		r.Guards.MaxBody = set.maxBody
+		if set.maxBody == 0 {
 			r.Guards.MaxBody = noLimit
 		}
 	}

@@ -68,7 +68,8 @@ func (sc *script) run(lines []*directive, ways []way) []way {
 			continue
 		}
 		var err error
-		switch d.Translate(); d.name {
+		d.Translate()
+		switch d.name {
 		case "set":
 			err = sc.set(d)
 		case "if":
@@ -98,7 +99,8 @@ func (sc *script) each(d *directive, ways []way, fill func(*location, *model.Rul
 		for _, b := range w.choices() {
 			r := model.Rule{At: d.At(), When: b.when}
 			if err := fill(b.location, &r); err != nil || b.settings.closesScript() {
-				failure, r = errors.Join(err), convert.Forbidden(d.At(), b.when)
+				failure = errors.Join(err)
+				r = convert.Forbidden(d.At(), b.when)
 			} else {
 				sc.responseActions(b.location, sc.scope, &r.Actions)
 			}
@@ -143,7 +145,8 @@ func (sc *script) label(kind string, from way) (string, way) {
 func (sc *script) reroute(d *directive, ways []way, to model.Target) {
 	for _, w := range ways {
 		r := model.Rule{At: d.At(), When: w.when, Actions: model.Actions{Reroute: &to}}
-		if sc.responseActions(sc.top, sc.scope, &r.Actions); sc.top.settings.closesScript() {
+		sc.responseActions(sc.top, sc.scope, &r.Actions)
+		if sc.top.settings.closesScript() {
 			r = convert.Forbidden(d.At(), w.when)
 		}
 		sc.rules = append(sc.rules, r)
@@ -152,7 +155,8 @@ func (sc *script) reroute(d *directive, ways []way, to model.Target) {
 
 // byOrigin calls f with each part of a way, and the kind of label that keeps its access to internal locations as it is.
 func (sc *script) byOrigin(w way, f func(w way, kind string)) {
-	if c := w.when; len(c) > 0 && c[0].On == model.Label && strings.HasPrefix(c[0].Patterns[0], tested+"-") || !sc.hasInternal {
+	c := w.when
+	if len(c) > 0 && c[0].On == model.Label && strings.HasPrefix(c[0].Patterns[0], tested+"-") || !sc.hasInternal {
 		f(w, tested)
 		return
 	}
@@ -189,7 +193,8 @@ func (sc *script) set(d *directive) error {
 	} else if err != nil {
 		return err
 	}
-	if sc.define(name, value); sc.movesPaths && sc.moves(value) {
+	sc.define(name, value)
+	if sc.movesPaths && sc.moves(value) {
 		d.Note(staleValue)
 	}
 	return nil

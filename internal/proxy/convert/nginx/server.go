@@ -53,7 +53,10 @@ func (im *importer) readServer(block *directive, parent settings) *server {
 	sv := im.newServer(block)
 	sv.rest = &location{directive: block, text: "/"}
 	var rest, locations []*directive
-	listens, allTLS, unsure, first := false, false, false, ""
+	listens := false
+	allTLS := false
+	unsure := false
+	first := ""
 	for _, d := range block.block {
 		switch d.name {
 		case "listen":
@@ -84,7 +87,8 @@ func (im *importer) readServer(block *directive, parent settings) *server {
 	}
 	sv.settings = im.settings(parent, rest)
 	sv.settings.closed = sv.settings.closed || unsure
-	sv.rest.settings, sv.given.vars["server_name"] = sv.settings, route.QuoteTemplate(strings.TrimPrefix(first, "."))
+	sv.rest.settings = sv.settings
+	sv.given.vars["server_name"] = route.QuoteTemplate(strings.TrimPrefix(first, "."))
 	sv.top = sv.readLocations(locations, sv.settings)
 	return sv
 }
@@ -169,7 +173,8 @@ func (sv *server) readNames(d *directive) (exact bool) {
 			add(false, lower)
 		}
 	}
-	if d.Translate(); !exact {
+	d.Translate()
+	if !exact {
 		d.Close("globs can't say this regular expression")
 	}
 	return exact
@@ -197,7 +202,8 @@ func (im *importer) joinListeners(servers []*server) {
 	for _, sv := range servers {
 		sv.noteFamilies()
 		sv.listens = slices.DeleteFunc(sv.listens, func(l *listen) bool {
-			if l.TLS = tls[l.Address]; l.TLS && (len(sv.settings.keys) == 0 || len(sv.settings.keys) != len(sv.settings.certificates)) {
+			l.TLS = tls[l.Address]
+			if l.TLS && (len(sv.settings.keys) == 0 || len(sv.settings.keys) != len(sv.settings.certificates)) {
 				l.Refuse("this address has TLS, but the server lacks a certificate or a key")
 			} else if err := im.Claim(l.Listener); err != nil {
 				l.Refuse("%v", err)
@@ -219,11 +225,13 @@ func (sv *server) noteFamilies() {
 
 // addSites adds a site for each server, or several if it has other hosts on one address than on another.
 func (im *importer) addSites(servers []*server) {
-	fallback, marked := map[string]*server{}, map[string]bool{}
+	fallback := map[string]*server{}
+	marked := map[string]bool{}
 	for _, sv := range servers {
 		for _, l := range sv.listens {
 			if fallback[l.Address] == nil || l.isDefault && !marked[l.Address] {
-				fallback[l.Address], marked[l.Address] = sv, l.isDefault
+				fallback[l.Address] = sv
+				marked[l.Address] = l.isDefault
 			}
 		}
 	}
@@ -238,8 +246,10 @@ func (im *importer) addSites(servers []*server) {
 			var hosts []string
 			for _, n := range append(slices.Clone(sv.names), hostName{glob: "*"}) {
 				name := n.glob
-				if key := [2]string{l.Address, name}; !taken[key] && (name != "*" || fallback[l.Address] == sv) {
-					taken[key], hosts = true, append(hosts, name)
+				key := [2]string{l.Address, name}
+				if !taken[key] && (name != "*" || fallback[l.Address] == sv) {
+					taken[key] = true
+					hosts = append(hosts, name)
 				}
 			}
 			if hosts != nil {
@@ -253,7 +263,8 @@ func (im *importer) addSites(servers []*server) {
 func (sv *server) addListener(base model.Site, first int, hosts []string, l model.Listener) {
 	i := slices.IndexFunc(sv.Config.Sites[first:], func(s model.Site) bool { return slices.Equal(s.Hosts, hosts) })
 	if i < 0 {
-		base.Hosts, i = hosts, len(sv.Config.Sites)-first
+		base.Hosts = hosts
+		i = len(sv.Config.Sites) - first
 		sv.Config.Sites = append(sv.Config.Sites, base)
 	}
 	site := &sv.Config.Sites[first+i]

@@ -48,8 +48,12 @@ var (
 // settings applies the directives of a block to a copy of its parent's settings.
 func (im *importer) settings(parent settings, list []*directive) settings {
 	s := parent
-	s.lists, s.one, s.guards = maps.Clone(s.lists), maps.Clone(s.one), maps.Clone(s.guards)
-	s.certificates, s.keys, s.realIP.from = nil, nil, nil
+	s.lists = maps.Clone(s.lists)
+	s.one = maps.Clone(s.one)
+	s.guards = maps.Clone(s.guards)
+	s.certificates = nil
+	s.keys = nil
+	s.realIP.from = nil
 	own := map[string][]*directive{}
 	for _, d := range list {
 		diff, differs := differences[d.name]
@@ -109,13 +113,15 @@ var errUnknown = errors.New("the proxy has nothing like it")
 
 // set applies one directive.
 func (im *importer) set(s *settings, d *directive) (err error) {
-	switch value := d.arg(0); d.name {
+	value := d.arg(0)
+	switch d.name {
 	case "ssl_verify_client", "limit_conn":
 		im.otherGuard(s, d)
 	case "client_max_body_size":
 		s.maxBody, err = size(value)
 	case "keepalive_timeout":
-		if im.Config.IdleTimeout = positive(d, im.Config.IdleTimeout); d.time() == 0 {
+		im.Config.IdleTimeout = positive(d, im.Config.IdleTimeout)
+		if d.time() == 0 {
 			d.Note("Drover keeps a client's connection open")
 		}
 	case "client_header_timeout":
@@ -125,7 +131,8 @@ func (im *importer) set(s *settings, d *directive) (err error) {
 		each, _ := size(d.arg(1))
 		im.AllowHeader(int64(count) * min(each, 1<<20))
 	case "default_type":
-		if s.defaultType = value; !isMediaType(value) {
+		s.defaultType = value
+		if !isMediaType(value) {
 			d.Note("this is no media type, so Drover sends its own default")
 			s.defaultType = ""
 		}

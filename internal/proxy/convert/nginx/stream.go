@@ -12,14 +12,17 @@ import (
 
 // stream translates a stream block into sites that pass connections on. Its upstreams and maps are not those of http.
 func (im *importer) stream(block *directive) {
-	im.upstreams, im.pools, im.blocks = map[string]*upstream{}, map[poolKey]string{}, map[string]*directive{}
+	im.upstreams = map[string]*upstream{}
+	im.pools = map[poolKey]string{}
+	im.blocks = map[string]*directive{}
 	block.Translate()
 	rest, servers := im.definitions(block.block)
 	outer := im.streamSettings(defaults(), rest)
 	var all []*server
 	for _, d := range servers {
 		sv := im.newServer(d)
-		sv.rest, rest = &location{directive: d}, nil
+		sv.rest = &location{directive: d}
+		rest = nil
 		for _, child := range d.block {
 			switch child.name {
 			case "listen":
@@ -65,11 +68,13 @@ func (sv *server) addStreamSite() {
 		cmp.Or(sv.rest.pass, sv.block).Close("%v", err)
 	}
 	if err != nil || !ok {
-		g, rules = model.Guards{Deny: convert.Everyone}, nil
+		g = model.Guards{Deny: convert.Everyone}
+		rules = nil
 	}
 	site := model.Site{At: sv.block.At(), Hosts: []string{"*"}, TCP: true}
 	sv.SetRules(&site, rules)
-	site.Guards, site.Default.Transfer.Tunnel = g, cmp.Or(sv.settings.use("proxy_timeout").time(), 10*time.Minute)
+	site.Guards = g
+	site.Default.Transfer.Tunnel = cmp.Or(sv.settings.use("proxy_timeout").time(), 10*time.Minute)
 	for _, l := range sv.listens {
 		sv.addListener(site, len(sv.Config.Sites)-min(1, slices.Index(sv.listens, l)), site.Hosts, l.Listener)
 	}
@@ -90,7 +95,8 @@ func (sv *server) streamRules(s *scope) (rules []model.Rule, err error) {
 		s.need(address)
 	}
 	for _, c := range cases {
-		r, globs := model.Rule{At: sv.rest.pass.At()}, []string{c.Pattern}
+		r := model.Rule{At: sv.rest.pass.At()}
+		globs := []string{c.Pattern}
 		if c.Regex {
 			globs = pattern{text: c.Pattern}.globs()
 		}
@@ -113,7 +119,8 @@ func (sv *server) streamRules(s *scope) (rules []model.Rule, err error) {
 
 func (sv *server) streamKey(target string) poolKey {
 	k := sv.poolKey(&sv.settings, "proxy", target, sv.settings.on("proxy_ssl"))
-	if k.stream = true; k.next != "off" {
+	k.stream = true
+	if k.next != "off" {
 		k.next = ""
 	}
 	if sv.settings.on("proxy_protocol") {

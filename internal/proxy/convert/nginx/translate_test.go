@@ -122,7 +122,8 @@ func TestDoubtfulLinesClose(t *testing.T) {
 		"variable from a file":   "if (-f /w/a) { set $v 1; }",
 		"host from the client":   "location / { proxy_pass http://$host; }",
 	} {
-		if got, refused := imported(t, "server { root /w; "+lines+" }"); refused == "" || !strings.Contains(got, "deny all") {
+		got, refused := imported(t, "server { root /w; "+lines+" }")
+		if refused == "" || !strings.Contains(got, "deny all") {
 			t.Errorf("%s: want a refused line and deny all in\n%s", name, got)
 		}
 	}

@@ -22,7 +22,8 @@ type upstream struct {
 
 func (im *importer) readUpstream(block *directive) {
 	u := &upstream{Pool: proxyconf.NewPool(block.arg(0))}
-	u.At, u.Reuse.IdleTimeout = block.At(), time.Minute
+	u.At = block.At()
+	u.Reuse.IdleTimeout = time.Minute
 	im.upstreams[strings.ToLower(block.arg(0))] = u
 	block.Translate()
 	for _, d := range block.block {
@@ -40,20 +41,25 @@ func (im *importer) readUpstream(block *directive) {
 }
 
 func (u *upstream) set(d *directive) (err error) {
-	switch value := d.arg(0); d.name {
+	value := d.arg(0)
+	switch d.name {
 	case "server":
 		err = u.addServer(d)
 	case "least_conn":
 		u.Scheduler = model.LeastActive
 	case "random":
-		if u.Scheduler = model.Random; value == "two" {
+		u.Scheduler = model.Random
+		if value == "two" {
 			u.Scheduler = model.LeastActive
 			d.Note("Drover compares all servers, not two")
 		}
 	case "ip_hash", "hash":
 		u.Scheduler = model.ConsistentHash
-		if u.HashOn, u.hash = hashKey(cmp.Or(value, "$remote_addr")), nil; u.HashOn.On == "" {
-			u.HashOn.On, u.hash = model.Source, d
+		u.HashOn = hashKey(cmp.Or(value, "$remote_addr"))
+		u.hash = nil
+		if u.HashOn.On == "" {
+			u.HashOn.On = model.Source
+			u.hash = d
 		}
 		d.Note("Drover has another hash function, so clients move once")
 	case "keepalive":
@@ -107,7 +113,8 @@ func newServer(address string, defaultPort uint16) (model.Server, error) {
 		return model.Server{Socket: path.Clean(socket), Weight: 1}, nil
 	}
 	host, port, err := convert.SplitAddress(address)
-	if port = cmp.Or(port, defaultPort); err != nil || host == "" || host == "*" || port == 0 {
+	port = cmp.Or(port, defaultPort)
+	if err != nil || host == "" || host == "*" || port == 0 {
 		return model.Server{}, fmt.Errorf("%q: expected HOST:PORT or unix:/PATH", address)
 	}
 	return proxyconf.NewServer(host, port), nil

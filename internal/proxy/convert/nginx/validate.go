@@ -146,7 +146,8 @@ func (v *validator) checkValues(d, parent *directive) error {
 			return errors.New("expected a condition in parentheses")
 		}
 	case "listen":
-		if key := "default " + d.socket(); slices.Contains(d.args, "default_server") || slices.Contains(d.args, "default") {
+		key := "default " + d.socket()
+		if slices.Contains(d.args, "default_server") || slices.Contains(d.args, "default") {
 			if v.declared[key] {
 				return errors.New("the address has a default server already")
 			}
@@ -165,7 +166,8 @@ func (v *validator) checkValues(d, parent *directive) error {
 	case "log_format":
 		v.declared["format "+d.arg(0)] = true
 	case "access_log":
-		if format := d.arg(1); len(d.args) > 1 && (d.arg(0) == "off" || !v.declared["format "+format] && (v.whole || guardName.MatchString(format))) {
+		format := d.arg(1)
+		if len(d.args) > 1 && (d.arg(0) == "off" || !v.declared["format "+format] && (v.whole || guardName.MatchString(format))) {
 			return errors.New("expected off, or a file with an earlier log_format, and ;")
 		}
 	case "resolver", "proxy_cookie_flags":

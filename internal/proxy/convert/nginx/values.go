@@ -31,7 +31,8 @@ func duration(text string) (total time.Duration, err error) {
 			return 0, errors.New("expected at most 100 years")
 		}
 		total += time.Duration(n) * timeUnits[m[2]]
-		if rest = rest[len(m[0]):]; rest == "" {
+		rest = rest[len(m[0]):]
+		if rest == "" {
 			return total, nil
 		}
 	}

@@ -98,13 +98,17 @@ func (s *scope) expand(text string) (out model.Template, err error) {
 			return out + route.QuoteTemplate(text), nil
 		}
 		written := strings.Trim(text[at[0]:at[1]], "${}")
-		out, text = out+route.QuoteTemplate(text[:at[0]]), text[at[1]:]
-		if next := variable.FindString(text); written == "is_args" && strings.HasPrefix(text, next) && variables[variableName(next)] == "{query}" {
-			out, text = out+"{query_suffix}", text[len(next):]
+		out = out + route.QuoteTemplate(text[:at[0]])
+		text = text[at[1]:]
+		next := variable.FindString(text)
+		if written == "is_args" && strings.HasPrefix(text, next) && variables[variableName(next)] == "{query}" {
+			out = out + "{query_suffix}"
+			text = text[len(next):]
 			continue
 		}
 		value, err := s.value(written)
-		if out += value; err != nil {
+		out += value
+		if err != nil {
 			return "", err
 		} else if len(out) > 4*maxWord {
 			return "", fmt.Errorf("$%s makes the text longer than %d bytes", written, 4*maxWord)
@@ -141,12 +145,15 @@ func (s *scope) match(subject model.Template, p pattern) {
 		}
 	}
 	for i := 1; i <= 9 && p.groups != nil; i++ {
-		if vars[strconv.Itoa(i)] = ""; i < len(p.groups) {
+		vars[strconv.Itoa(i)] = ""
+		if i < len(p.groups) {
 			group := model.Template(fmt.Sprintf("{%d}", i))
 			vars[strconv.Itoa(i)], vars[strings.ToLower(p.groups[i])] = group, group
 		}
 	}
-	s.vars, s.subject, s.matched = vars, subject, p
+	s.vars = vars
+	s.subject = subject
+	s.matched = p
 }
 
 // lasting returns a template that keeps its meaning under another expression: a map stands for each group.

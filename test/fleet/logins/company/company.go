@@ -96,7 +96,9 @@ func (c *Company) Run(t *testing.T, input string, args ...string) string {
 	t.Helper()
 	var out bytes.Buffer
 	cmd := c.Command(args...)
-	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(input), &out, &out
+	cmd.Stdin = strings.NewReader(input)
+	cmd.Stdout = &out
+	cmd.Stderr = &out
 	if err := c.Inside(cmd.Run); err != nil {
 		t.Fatalf("%s: %v\n%s", args, err, &out)
 	}
@@ -109,7 +111,8 @@ func (c *Company) start(t *testing.T, cmd *exec.Cmd, logName, address string) (s
 	log, err := os.OpenFile(c.File(logName), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	must.NoError(t, err)
 	defer log.Close()
-	cmd.Stdout, cmd.Stderr = log, log
+	cmd.Stdout = log
+	cmd.Stderr = log
 	must.NoError(t, c.Inside(cmd.Start))
 	ended, end := context.WithTimeout(context.Background(), timeout)
 	waited := make(chan struct{})
